@@ -14,18 +14,20 @@ import sys
 import tempfile
 import threading
 import time
+import xmlrpc.client
 from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager
-from dataclasses import dataclass, field
 from pathlib import Path
+from random import Random
 from statistics import median
 
 from plugins.daemons.lib.ssh import PID_DIRECTORY
 from plugins.daemons.vm_failover.agent.protocol import CEPH, SHARE, Report
 from plugins.daemons.vm_failover.decide.state import BLOCKLISTED
-from tests.support.doubles.pools import INIT
+from tests.support.doubles.servers import Fake, success
 from tests.support.ha_manager.installation import Leader, serve_agents, write_config, write_credentials
-from tests.support.ha_manager.simulated_site import RUNNING, Cloud
+from tests.support.ha_manager.model.api import Api
+from tests.support.ha_manager.model.cloud import Cloud
 from tests.support.pace import wait_until
 from tests.support.programs import installed
 from tools.bench import aligned, spread
@@ -59,44 +61,42 @@ PROGRAMS = {
 }
 
 
-@dataclass
-class TimedCloud(Cloud, Leader):
-    """An oned that takes time, makes one write at a time, and notes the times of the fencing and of each move."""
+class TimedOned(Leader):
+    """The simulator's oned in real time. It makes one write at a time, and notes when node0 is fenced and VMs move."""
 
-    fenced: float = 0.0
-    ordered: list[float] = field(default_factory=list)
-
-    def __post_init__(self) -> None:
-        super().__post_init__()
-        # oned's MAX_CONN_BACKLOG. With Python's default of 5, parallel calls would lose a second.
-        self.fake.server.socket.listen(15)
-        self._writing, self._serving = threading.Lock(), threading.Lock()
+    def __init__(self) -> None:
+        self.cloud = Cloud(Random(0), 2, VMS, ["ceph"])
+        self.cloud.slots, self.node0 = VMS, self.cloud.hosts[0]
+        for vm in self.cloud.vms:
+            vm.template = {}
+            vm.record(node=0)
+        self.fenced, self.ordered = 0.0, list[float]()
+        self._api, self._writing, self._serving = Api(self.cloud), threading.Lock(), threading.Lock()
 
     def handle(self, body: str) -> tuple[int, str]:
+        (session, *arguments), method = xmlrpc.client.loads(body)
         if ".info" in body or "raftstatus" in body:
             time.sleep(READ_S)
         else:
             with self._writing:
                 time.sleep(MIGRATE_S if "vm.migrate" in body else WRITE_S)
         with self._serving:
-            response = super().handle(body)
-            if not self.fenced and self.marks.get(0, "").startswith(BLOCKLISTED):
+            self.cloud.now = int(time.time())
+            result = self._zone_raftstatus() if "raftstatus" in body else self._api.call(session, method, arguments)
+            if not self.fenced and self.node0.mark == BLOCKLISTED:
                 self.fenced = time.monotonic()
-            if "vm.migrate" in body:
+            if method == "one.vm.migrate":
                 self.ordered.append(time.monotonic())
-        return response
+                # The prolog and the boot take no time.
+                for _driver in range(2):
+                    self.cloud.succeed(self.cloud.vms[arguments[0]])
+            elif method == "one.host.status" and self.node0.probe_due:
+                threading.Timer(PROBE_S, self._probe).start()
+        return 200, success(result)
 
-    def _hostpool_info(self) -> str:
-        return super()._hostpool_info().replace("<MAX_CPU>800<", "<MAX_CPU>12800<")
-
-    def _host_status(self, number: int, status: int) -> int:
-        def probe() -> None:
-            with self._serving:
-                Cloud._host_status(self, number, status)
-
-        self.nodes[number].probes = [INIT]
-        threading.Timer(PROBE_S, probe).start()
-        return number
+    def _probe(self) -> None:
+        with self._serving:
+            self.cloud.probe(self.node0)
 
 
 def list_domains(directory: Path) -> frozenset[int]:
@@ -120,11 +120,11 @@ def running(
             process.kill()
 
 
-def configure(directory: Path, cloud: Cloud, dead_bmc: bool) -> dict[str, str]:
+def configure(directory: Path, endpoint: str, dead_bmc: bool) -> dict[str, str]:
     """Write the manager's files and the simulated programs, and return its environment."""
     write_config(
         directory,
-        cloud.url,
+        endpoint,
         ADDRESSES,
         boards={"node0": {"agent": "dead-bmc"}} if dead_bmc else {},
         program=f"{sys.executable} {installed('vm_failover', 'cli')}",
@@ -143,17 +143,19 @@ def run_trial(dead_bmc: bool) -> tuple[float, float, float]:
     """Return the seconds from failure and from fencing to the last order, and from return to release."""
     with ExitStack() as stack:
         directory = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="nebula-bench-")))
-        guests = dict.fromkeys(range(VMS), (RUNNING, 0))
-        cloud = stack.enter_context(TimedCloud(datastores={0: {"SHARED": "YES"}}, guests=guests, capacity=2**29))
-        environment, domains, reports = configure(directory, cloud, dead_bmc), directory / "domains", []
-        for number in guests:
+        oned = TimedOned()
+        server = stack.enter_context(Fake(oned.handle))
+        # oned's MAX_CONN_BACKLOG. With Python's default of 5, parallel calls would lose a second.
+        server.server.socket.listen(15)
+        environment, domains, reports = configure(directory, server.url, dead_bmc), directory / "domains", []
+        for number in range(VMS):
             qemu = stack.enter_context(running(f"guest=one-{number},debug-threads=on", "600", executable="sleep"))
             qemu.send_signal(signal.SIGSTOP)
             (domains / f"one-{number}.pid").write_text(f"{qemu.pid}\n")
 
         def report(name: str) -> Report:
             reports.append(name)
-            moved = frozenset(vm for vm, (_state, node) in dict(cloud.guests).items() if node == 1)
+            moved = frozenset(vm.id for vm in oned.cloud.vms if vm.last.node == 1)
             vms = list_domains(domains) if name == "node0" else moved
             return Report(1000.0, vms, storage={SHARE: 1000.0, CEPH: 1000.0})
 
@@ -162,12 +164,12 @@ def run_trial(dead_bmc: bool) -> tuple[float, float, float]:
         stack.enter_context(running(sys.executable, str(installed("vm_failover", "cli")), env=environment))
         wait_until("the manager watches node0", lambda: reports.count("node0") >= 3)
         connect_node0(False)
-        failed, cloud.dead = time.monotonic(), {0}
-        wait_until("all VMs are ordered to start", lambda: len(cloud.ordered) >= VMS)
+        failed, oned.node0.reachable = time.monotonic(), False
+        wait_until("all VMs are ordered to start", lambda: len(oned.ordered) >= VMS)
         connect_node0(True)
-        returned, cloud.dead = time.monotonic(), set()
-        wait_until("node0 is released", lambda: not list_domains(domains) and BLOCKLISTED not in cloud.marks[0])
-        return cloud.ordered[-1] - failed, cloud.ordered[-1] - cloud.fenced, time.monotonic() - returned
+        returned, oned.node0.reachable = time.monotonic(), True
+        wait_until("node0 is released", lambda: not list_domains(domains) and oned.node0.mark != BLOCKLISTED)
+        return oned.ordered[-1] - failed, oned.ordered[-1] - oned.fenced, time.monotonic() - returned
 
 
 def main() -> int:

@@ -30,7 +30,7 @@ NAMES = frozenset(node.name for node in NODES)
 NOW = 100_000
 ONEADMIN, USER, MANAGER = 0, 5, 7
 # The codes of the actions in a VM's history records.
-MIGRATE, LIVE_MIGRATE, RESUME, POWEROFF_HARD, MONITOR = 1, 2, 11, 20, 44
+MIGRATE, LIVE_MIGRATE, RESUME, POWEROFF_HARD, MONITOR, BACKUP = 1, 2, 11, 20, 44, 50
 
 
 def record(action: int = 0, user: int = -1, node: int = 1, ran: int = 5000, ago: int = 0) -> HistoryRecord:

@@ -4,21 +4,19 @@
 from __future__ import annotations
 
 import json
-from dataclasses import dataclass, field
 
 import pytest
-from ansible_collections.nebula.ha.plugins.daemons.lib import ssh
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover import ceph as ceph_module
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.ceph import Ceph, CephError, parse_monitors
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.observe import addresses
 
-from tests.support.ha_manager import simulated_site
-from tests.support.ha_manager.simulated_site import POWEROFF, RUNNING, UNKNOWN
+from tests.support.ha_manager.model.cloud import OFF, UNKNOWN
+from tests.support.ha_manager.model.frontend import Frontend
 from tests.unit.plugins.module_utils._fencing.test_ceph_blocklist import random_addresses
 
-site = simulated_site.site
-DISK, ISO, VIP = "one/one-4-7-0", "one/one-5", "192.0.2.10"
-NODE0 = {"192.0.2.1", "10.1.0.1"}
+DISK, VIP, STRANGER = "one/disk-1-0", "192.0.2.10", "10.9.9.9:0/9"
+# The blocklist's entries for node1.
+NODE1 = {"192.0.2.2:0/0", "198.51.100.2:0/0"}
 UNTIL = "2036-12-22T11:45:33.311485+0000"
 
 
@@ -29,74 +27,42 @@ def link(name, cidr, **flags):
     return {"ifname": name, "addr_info": [item | flags]}
 
 
-@dataclass
-class CephHosts:
-    """Simulated network interfaces of the hosts, and Ceph commands with the output format of 16.2.15."""
-
-    links: dict
-    watchers: dict
-    locks: dict
-    blocklist: set = field(default_factory=set)
-    rbd_fails: bool = False
-
-    def run(self, *words, **_options):
-        match words:
-            case ("ceph", "osd", "blocklist", "add", address, "315360000.0"):
-                self.blocklist.add(address)
-            case ("ceph", "osd", "blocklist", "rm", address):
-                self.blocklist.discard(address)
-            case ("ceph", "osd", "blocklist", "ls"):
-                return "".join(f"{one if '/' in one else one + ':0/0'} {UNTIL}\n" for one in self.blocklist)
-            case ("rbd", "status", image, "--format", "json") if not self.rbd_fails:
-                return json.dumps({"watchers": [{"address": one} for one in self.watchers.get(image, ())]})
-            case ("rbd", "lock", "ls", image, "--format", "json") if not self.rbd_fails:
-                return json.dumps([{"address": one} for one in self.locks.get(image, ())])
-            case _:
-                raise CephError("Operation not permitted")
-        return ""
+def poll_hosts(path, links, monkeypatch):
+    """Return the address book of a new manager, after it has polled hosts that have some interfaces."""
+    monkeypatch.setattr(addresses, "probe", lambda host, _monitors: addresses.parse(json.dumps(links[host])))
+    book = addresses.AddressBook(path, {"node0": "192.0.2.1", "node1": "192.0.2.2"}, (VIP,))
+    book.refresh(links, Ceph("", "", ""))
+    return book
 
 
-@pytest.fixture
-def ceph_hosts(site, monkeypatch):
-    found = CephHosts(
-        {f"node{n - 1}": [link("br0", f"192.0.2.{n}/24"), link("eth1", f"10.1.0.{n}/24")] for n in (1, 2)},
-        {DISK: ["10.1.0.1:0/7"], ISO: ["10.1.0.1:0/70", "10.1.0.2:0/80"]},
-        {DISK: ["10.1.0.1:0/7"]},
-    )
-
-    def probe(host, _monitors):
-        return addresses.parse(json.dumps(found.links[host])) if host in found.links.keys() - site.unreachable else None
-
-    monkeypatch.setattr(Ceph, "_run", found.run)
-    monkeypatch.setattr(addresses, "probe", probe)
-    return found
+def add_watcher(site, client):
+    """Have a client keep vm1's disk open while it is in the returned set."""
+    clients = {client}
+    site.wrap(Ceph, "watchers", lambda read, ceph, image: read(ceph, image) | (clients if image == DISK else set()))
+    return clients
 
 
-def fail_node0(site, bmc=False):
-    """Poll the hosts, then fail node0 and restart the service, which must remember the addresses."""
-    ceph = Ceph("", "", "")
-    site.manager._nodes.book.refresh(site.config.addresses, ceph)
-    site.restart(bmcs=site.config.bmcs if bmc else {}, ceph=ceph, virtual_ips=(VIP,))
-    site.fail_node0()
+def test_failed_node_alone_is_blocklisted_and_stays_so_until_its_stale_vms_are_destroyed(start):
+    site = start("ceph")
+    site.inject("link")
+    # The next manager has to remember the node's addresses.
+    site.restart()
+    site.until(site.has_failed_over)
+    site.inject("libvirt")
+    site.repair("link")
+    site.until(lambda: "node1 cannot be removed from Ceph's blocklist: its libvirt" in site.waits)
+    # The HA manager's message has no full stop, because the health report appends one.
+    assert site.waits.endswith("restart it")
+    assert (site.cloud.blocklist, site.mark) == (NODE1, "shut-out 192.0.2.2 198.51.100.2")
+    site.repair()
+    site.until(lambda: not site.mark)
+    assert (site.cloud.blocklist, site.node.domains, site.waits) == (set(), set(), "")
 
 
-def test_failed_node_alone_is_blocklisted_and_stays_so_until_its_stale_vms_are_destroyed(site, ceph_hosts, monkeypatch):
-    fail_node0(site)
-    site.poll()
-    assert (site.cloud.guests[7], ceph_hosts.blocklist) == ((RUNNING, 1), NODE0)
-    assert site.cloud.marks == {0: "shut-out 192.0.2.1 10.1.0.1"}
-    site.reconnect()
-    monkeypatch.setattr(ssh, "SSH", ("false",))
-    site.poll(2)
-    assert (ceph_hosts.blocklist, "libvirt" in site.waits) == (NODE0, True)
-    monkeypatch.setattr(ssh, "SSH", ("true",))
-    site.poll()
-    assert (ceph_hosts.blocklist, site.cloud.marks, site.waits) == (set(), {0: ""}, "")
-
-
-def test_blocklisting_omits_dhcp_addresses_virtual_ips_and_addresses_that_other_hosts_share(site, ceph_hosts):
-    ceph_hosts.watchers = ceph_hosts.locks = {}
-    ceph_hosts.links["node0"] += [
+def test_blocklisting_omits_dhcp_addresses_virtual_ips_and_addresses_that_other_hosts_share(tmp_path, monkeypatch):
+    own = [
+        link("br0", "192.0.2.1/24"),
+        link("eth1", "10.1.0.1/24"),
         link("eth1", "2001:db8::1/64"),
         link("lo", "127.0.0.1/8", scope="host"),
         link("br0", "fe80::1/64", scope="link"),
@@ -108,10 +74,20 @@ def test_blocklisting_omits_dhcp_addresses_virtual_ips_and_addresses_that_other_
         link("eth3", "198.51.100.7/24", dynamic=True),
         link("eth4", "203.0.113.1/24"),
     ]
-    fail_node0(site)
-    ceph_hosts.links["node1"].append(link("eth4", "203.0.113.1/24"))
-    site.poll(4)
-    assert ceph_hosts.blocklist == {*NODE0, "2001:db8::1"}
+    book = poll_hosts(tmp_path / "book", {"node0": own, "node1": [link("eth4", "203.0.113.1/24")]}, monkeypatch)
+    assert book.exclusive_to("node0") == ["192.0.2.1", "10.1.0.1", "2001:db8::1"]
+
+
+@pytest.mark.parametrize("why", ["virtual IP", "taken"])
+@pytest.mark.parametrize("setup", [("ceph",), ("ceph", "bmc")], ids=["to fence", "to break locks"])
+def test_virtual_ip_or_address_that_a_healthy_host_has_just_taken_is_not_blocklisted(start, setup, why):
+    site = start(*setup, own_ceph=True, virtual_ips=("198.51.100.2",) if why == "virtual IP" else ())
+    if why == "taken":
+        site.cloud.hosts[2].addresses += ("198.51.100.2",)
+    added = site.watch(Ceph, "add_to_blocklist")
+    site.inject("power")
+    site.until(lambda: added)
+    assert list(added[0][1]) == ["192.0.2.2"]
 
 
 @pytest.mark.parametrize("storage", [link("lo", "10.1.0.1/32"), link("eth1", "10.1.0.1/24", dynamic=True)])
@@ -120,69 +96,94 @@ def test_source_address_of_the_route_to_ceph_always_counts_as_the_nodes_own(stor
     assert addresses.parse(output).fixed == ("10.1.0.1",)
 
 
-@pytest.mark.parametrize(("state", "expected"), [("DOWN", NODE0), ("LOWERLAYERDOWN", NODE0), ("UP", {"192.0.2.1"})])
-def test_removed_address_is_blocklisted_only_if_its_interface_has_lost_its_link(site, ceph_hosts, state, expected):
-    site.manager._nodes.book.refresh(site.config.addresses, Ceph("", "", ""))
-    ceph_hosts.links["node0"][1] = {"ifname": "eth1", "operstate": state, "addr_info": []}
-    for _poll in range(2):
-        site.restart()
-        site.manager._nodes.book.refresh(site.config.addresses, Ceph("", "", ""))
-    fail_node0(site)
-    site.poll(4)
-    assert ceph_hosts.blocklist == expected
+@pytest.mark.parametrize(("state", "kept"), [("DOWN", True), ("LOWERLAYERDOWN", True), ("UP", False)])
+def test_removed_address_is_blocklisted_only_if_its_interface_has_lost_its_link(tmp_path, monkeypatch, state, kept):
+    removed = {"ifname": "eth1", "operstate": state, "addr_info": []}
+    for storage in (link("eth1", "10.1.0.1/24"), removed, removed):
+        book = poll_hosts(tmp_path / "book", {"node0": [link("br0", "192.0.2.1/24"), storage]}, monkeypatch)
+    assert book.exclusive_to("node0") == ["192.0.2.1", *["10.1.0.1"] * kept]
 
 
-def test_blocklist_left_by_an_earlier_releases_interrupted_fencing_is_corrected(site, ceph_hosts):
-    site.cloud.marks, ceph_hosts.blocklist = {0: "shuts-out 10.1.0.1 10.1.0.2 192.0.2.1"}, {"10.1.0.2"}
-    fail_node0(site)
-    site.poll(2)
-    assert ceph_hosts.blocklist == NODE0
+def test_blocklist_left_by_an_earlier_releases_interrupted_fencing_is_corrected(start):
+    site = start("ceph")
+    site.inject("link")
+    site.run(6)
+    site.mark, site.cloud.blocklist = "shuts-out 198.51.100.2 198.51.100.99 192.0.2.2", {"198.51.100.99:0/0"}
+    site.until(site.has_failed_over)
+    assert site.cloud.blocklist == NODE1
 
 
 @pytest.mark.parametrize("bmc", [False, True])
-@pytest.mark.parametrize(("kind", "client"), [("watchers", "10.1.0.2:0/9"), ("locks", "10.9.9.9:0/9")])
-def test_unknown_ceph_client_on_a_disk_blocks_the_restart_of_only_that_vm(site, ceph_hosts, bmc, kind, client):
-    getattr(ceph_hosts, kind)[DISK] = [client]
-    site.cloud.guests[8] = (RUNNING, 0)
-    fail_node0(site, bmc)
-    site.poll(8)
-    assert site.cloud.guests == {7: (UNKNOWN, 0), 8: (RUNNING, 1)}
-    assert ceph_hosts.blocklist == (set() if bmc else NODE0)
-    assert all(part in site.waits for part in ("vm7", DISK, f"ceph osd blocklist add {client}"))
-    ceph_hosts.blocklist.add(client)
-    site.poll(3)
-    assert (site.cloud.guests[7], DISK in site.waits) == ((RUNNING, 1), False)
+@pytest.mark.parametrize(("kind", "client"), [("watcher", "198.51.100.3:0/9"), ("locker", STRANGER)])
+def test_unknown_ceph_client_on_a_disk_blocks_the_restart_of_only_that_vm(start, bmc, kind, client):
+    site = start("ceph", *["bmc"] * bmc)
+    site.gather(3)
+    if kind == "watcher":
+        add_watcher(site, client)
+    else:
+        site.vm.locker = site.node, client
+    site.inject("link")
+    site.until(lambda: site.has_failed_over(3))
+    assert (site.vm.state, site.cloud.blocklist) == (UNKNOWN, set() if bmc else NODE1)
+    assert all(part in site.waits for part in ("vm1", DISK, f"ceph osd blocklist add {client}"))
+    site.cloud.blocklist.add(client)
+    site.until(site.has_failed_over, 30)
+    assert DISK not in site.waits
 
 
-def test_unknown_ceph_client_on_a_disk_also_blocks_the_vm_restart_on_its_returned_node(site, ceph_hosts):
-    ceph_hosts.watchers[DISK] = ["10.9.9.9:0/9"]
-    fail_node0(site)
-    site.poll(6)
-    site.reconnect()
-    site.cloud.power_off(7)
-    site.cloud.marks[0] += " 7"
-    site.poll(6)
-    site.cloud.calls.clear()
-    site.poll(4)
-    assert (site.cloud.changes, site.cloud.guests[7], DISK in site.waits) == ([], (POWEROFF, 0), True)
-    ceph_hosts.watchers.clear()
-    site.poll(3)
-    assert (site.cloud.guests[7], site.waits) == ((RUNNING, 0), "")
+def test_unknown_ceph_client_on_a_disk_also_blocks_the_vm_restart_on_its_returned_node(start):
+    site = start("ceph")
+    watchers = add_watcher(site, STRANGER)
+    site.inject("link")
+    site.until(lambda: DISK in site.waits)
+    site.repair()
+    site.until(lambda: site.vm.state == OFF and not site.mark)
+    site.calls.clear()
+    site.run(30)
+    assert (site.changes, site.vm.state, DISK in site.waits) == ([], OFF, True)
+    watchers.clear()
+    site.until(lambda: (site.locate(), site.waits) == ("node1", ""), 30)
 
 
-def test_stale_rbd_lock_of_a_running_host_does_not_block_a_vm_restart(site, ceph_hosts):
-    ceph_hosts.locks[DISK] = ["10.1.0.2:0/9"]
-    fail_node0(site)
-    site.poll(6)
-    assert (site.cloud.guests[7], ceph_hosts.blocklist) == ((RUNNING, 1), NODE0)
+def test_stale_rbd_lock_of_a_running_host_does_not_block_a_vm_restart(start):
+    site = start("ceph")
+    site.vm.locker = site.cloud.hosts[2], "198.51.100.3:0/9"
+    site.inject("link")
+    site.until(site.has_failed_over)
+    assert site.cloud.blocklist == NODE1
 
 
-@pytest.mark.parametrize(("bmc", "state"), [(False, (UNKNOWN, 0)), (True, (RUNNING, 1))])
-def test_failed_query_of_rbd_clients_blocks_a_vm_restart_unless_the_node_is_powered_off(site, ceph_hosts, bmc, state):
-    ceph_hosts.rbd_fails = True
-    fail_node0(site, bmc)
-    site.poll(6)
-    assert (site.cloud.guests[7], "not permitted" in site.waits) == (state, not bmc)
+def test_readers_of_a_shared_cd_rom_do_not_block_a_vm_restart(start):
+    site = start("ceph")
+    # The model has vm2's QEMU on this image.
+    iso = "<TM_MAD>ceph</TM_MAD><SOURCE>one/disk-2</SOURCE><CLONE>NO</CLONE><READONLY>YES</READONLY>"
+    site.edits = {"</DISK>": f"</DISK><DISK>{iso}</DISK>"}
+    site.inject("link")
+    site.until(site.has_failed_over, 30)
+
+
+@pytest.mark.parametrize("bmc", [False, True])
+def test_failed_query_of_rbd_clients_blocks_a_vm_restart_unless_the_node_is_powered_off(start, bmc):
+    def deny_rbd(run, process, program, *arguments, **options):
+        if program == "rbd":
+            raise options["error"]("Operation not permitted")
+        return run(process, program, *arguments, **options)
+
+    site = start("ceph", *["bmc"] * bmc)
+    site.wrap(Frontend, "run", deny_rbd)
+    site.inject("link")
+    site.run(30)
+    assert (site.has_failed_over(), "not permitted" in site.waits) == (bmc, not bmc)
+
+
+def test_blocklist_is_changed_with_the_ceph_command_if_the_library_is_missing(monkeypatch):
+    sent, ceph = [], Ceph("", "", "")
+    monkeypatch.setattr(ceph_module, "find_spec", lambda _name: None)
+    monkeypatch.setattr(Ceph, "_run", lambda _self, *words, timeout: sent.append(" ".join(words)) or "")
+    ceph.add_to_blocklist(["10.1.0.1"])
+    ceph.remove_from_blocklist(["10.1.0.1"])
+    ceph.blocklist()
+    assert sent == [f"ceph osd blocklist {rest}" for rest in ("add 10.1.0.1 315360000.0", "rm 10.1.0.1", "ls")]
 
 
 def test_missing_rbd_image_has_no_writers_and_other_rbd_errors_are_raised(tmp_path, monkeypatch):

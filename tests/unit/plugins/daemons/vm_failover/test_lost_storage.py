@@ -7,7 +7,6 @@ from dataclasses import replace
 from types import SimpleNamespace
 
 import pytest
-from ansible_collections.nebula.ha.plugins.daemons.lib import ssh
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover import guard
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.act import step_down
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.agent.protocol import CEPH, SHARE, Report
@@ -20,17 +19,15 @@ from ansible_collections.nebula.ha.plugins.daemons.vm_failover.decide.state impo
     Action,
     Lease,
 )
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.env import env
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.observe import leader
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.observe.agents import Agents
 from ansible_collections.nebula.ha.plugins.module_utils._api.model import ServerState
 from ansible_collections.nebula.ha.plugins.module_utils._placement.scheduler import UNKNOWN
 
-from tests.support.ha_manager import simulated_site
-from tests.support.ha_manager.simulated_site import RUNNING
+from tests.support.ha_manager.model.frontend import Shell
 from tests.support.ha_manager.states import cloud, make_unresponsive, messages, report, steps, vm
-from tests.unit.plugins.daemons.vm_failover import test_ceph
 
-site, ceph_hosts = simulated_site.site, test_ceph.ceph_hosts
 IN_CEPH = replace(vm(images=("one/disk",)), has_other_disks=False)
 
 
@@ -104,36 +101,33 @@ def test_fenced_node_stays_off_while_the_storage_pauses_briefly_for_the_others(p
     assert steps(make_unresponsive(state, OFF)) == expected
 
 
-def test_vm_leaves_a_node_without_ceph_once_it_is_frozen_and_the_node_returns_with_ceph(site, ceph_hosts, monkeypatch):
-    ceph, commands = Ceph("", "", ""), site.directory / "commands"
-    site.manager._nodes.book.refresh(site.config.addresses, ceph)
-    site.restart(bmcs={}, ceph=ceph)
-    monkeypatch.setattr(ssh, "SSH", ("sh", "-c", f'echo "$0 $1" >>{commands}'))
-    site.stale = {"node0": with_ceph(-70, 7), "node1": with_ceph(1000)}
+def test_vm_leaves_a_node_without_ceph_once_it_is_frozen_and_the_node_returns_with_ceph(start):
+    site = start("ceph")
+    orders = site.watch(Shell, "succeeds")
+    site.stale["node1"] = {"held": False}
+    site.inject("storage")
+    site.idle(58)
+    site.until(lambda: "waiting for nebula-vm-guard" in site.waits and orders)
+    site.run(10)
+    assert (site.commands, site.node.blocklisted, orders[0][1:]) == ([], True, ("node1", f"touch {guard.FENCED}"))
+    site.stale.clear()
     # OpenNebula's probes fail once the manager has cut the node off.
-    site.cloud.dead = {0}
-    site.poll(4)
-    assert (site.cloud.guests[7], ceph_hosts.blocklist) == ((RUNNING, 0), test_ceph.NODE0)
-    assert f"node0 touch {guard.FENCED}" in commands.read_text()
-    assert "waiting for nebula-vm-guard" in site.waits
-    site.stale["node0"] = with_ceph(-80, 7, held=True)
-    site.poll()
-    assert (site.cloud.guests[7], ceph_hosts.blocklist) == ((RUNNING, 1), test_ceph.NODE0)
-    assert (site.config.fenced_nodes / "node0").exists()
-    assert "until it reaches Ceph again" in site.waits
-    site.stale = {}
-    site.reconnect()
-    site.poll()
-    assert (ceph_hosts.blocklist, site.cloud.marks, site.waits) == (set(), {0: ""}, "")
+    site.until((site.config.fenced_nodes / "node1").exists)
+    site.inject("libvirt")
+    site.until(site.has_failed_over)
+    assert (site.node.blocklisted, "until it reaches Ceph again" in site.waits) == (True, True)
+    site.repair()
+    site.until(lambda: (site.cloud.blocklist, site.mark, site.waits) == (set(), "", ""))
 
 
-def test_order_to_freeze_is_repeated_slowly_while_the_guard_is_broken(site, ceph_hosts, monkeypatch):
-    commands = site.directory / "commands"
-    site.restart(bmcs={}, ceph=Ceph("", "", ""))
-    monkeypatch.setattr(ssh, "SSH", ("sh", "-c", f'echo "$1" >>{commands}; false'))
-    site.stale = {"node0": with_ceph(-70, 7), "node1": with_ceph(1000)}
-    site.poll(15, interval=2)
-    assert (commands.read_text().count("touch"), "cannot be frozen" in site.waits) == (2, True)
+def test_order_to_freeze_is_repeated_slowly_while_the_guard_is_broken(start):
+    site = start("ceph")
+    orders = site.watch(Shell, "succeeds")
+    site.inject("sshd")
+    site.inject("storage")
+    site.idle(58)
+    site.until(lambda: len(orders) == 2)
+    assert (20 <= orders.times[1] - orders.times[0] < 26, "cannot be frozen" in site.waits) == (True, True)
 
 
 @pytest.mark.parametrize(
@@ -146,12 +140,12 @@ def test_order_to_freeze_is_repeated_slowly_while_the_guard_is_broken(site, ceph
         (-45, 1000, 2, "on", 0),
     ],
 )
-def test_leader_steps_down_if_it_alone_has_lost_ceph(site, monkeypatch, own, others, followers, pause, kills):
-    config, killed = replace(site.config, name="node0", frontends={"fe2": "192.0.2.12", "fe3": "192.0.2.13"}), []
+def test_leader_steps_down_if_it_alone_has_lost_ceph(config, monkeypatch, own, others, followers, pause, kills):
+    config, killed = replace(config, name="node0", frontends={"fe2": "192.0.2.12", "fe3": "192.0.2.13"}), []
     peers = dict.fromkeys(list(config.frontends)[:followers], SimpleNamespace(state=ServerState.FOLLOWER))
     monkeypatch.setattr(leader, "read_peers", lambda *_arguments: peers)
     monkeypatch.setattr(Agents, "query", lambda _self, name: with_ceph(own if name == "node0" else others))
     monkeypatch.setattr(step_down, "read_pause", lambda _oned: pause)
-    monkeypatch.setattr(site, "kill_oned", killed.append)
+    monkeypatch.setattr(env(), "kill_oned", killed.append)
     step_down.StepDown(config, Ceph("", "", ""), None, lambda: "").poll()
     assert len(killed) == kills

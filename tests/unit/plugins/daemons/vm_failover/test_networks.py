@@ -4,9 +4,8 @@
 from __future__ import annotations
 
 import base64
-from concurrent.futures import wait
-from dataclasses import dataclass, replace
-from pathlib import Path
+from dataclasses import replace
+from types import SimpleNamespace
 from xml.etree import ElementTree
 
 import pytest
@@ -21,186 +20,163 @@ from ansible_collections.nebula.ha.plugins.daemons.vm_failover.decide.networks i
 )
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.decide.protection import Setup, evaluate
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.decide.rules import decide
-from ansible_collections.nebula.ha.plugins.daemons.vm_failover.decide.state import BLOCKLISTED, OFF, Policy
-from ansible_collections.nebula.ha.plugins.daemons.vm_failover.observe import leader
-from ansible_collections.nebula.ha.plugins.module_utils._api.client import Client
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.decide.state import BLOCKLISTED, OFF
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.env import env
 
-from tests.support.ha_manager import simulated_site
-from tests.support.ha_manager.simulated_site import ADA, BOOT_POWEROFF, RESUME, RUNNING, Site
+from tests.support.ha_manager.model.cloud import BOOT_POWEROFF
+from tests.support.ha_manager.model.frontend import Shell
+from tests.support.ha_manager.model.world import SESSION
 from tests.support.ha_manager.states import ACT_POLICY, LIVE_MIGRATE, USER, cloud, make_unresponsive, record, report, vm
 
-site = simulated_site.site
-
-# Each simulated node is a directory: `domains` has the output of virsh, and `rules` that of iptables.
-PROGRAMS = {
-    "ssh": 'export NODE=$1 ROOT=$(dirname "$0")/..; PATH=$ROOT/bin:$PATH exec sh -c "$2"',
-    "virsh": 'cat "$ROOT/$NODE/domains"',
-    "sudo": 'test "$*" = "-n iptables -S" && cat "$ROOT/$NODE/rules"',
-}
-DRIVER = """cd "$ROOT/$NODE"
-cat >input
-echo "$NODE ${0#*/vnm/} $*" >>../calls
-until test ! -e hangs; do sleep 0.05; done
-test -e broken && { echo "iptables: No space left" >&2; exit 1; }
-case $0 in */post) echo "-N one-7-0-i" >rules ;; *) : >rules ;; esac
+CLEAN, POST = "node1 fw/clean node1", "node2 fw/post one-1 node1"
+UNFINISHED = "NEBULA_HA_UNFINISHED"
+DRIVER = """#!/bin/sh
+cat >"$0.input"
+echo "$NODE ${0#*/vnm/} $*" >>"${0%/vnm/*}/calls"
+case $0 in */ovswitch/post) echo "ovs-vsctl: No space left" >&2; exit 1 ;; esac
 """
-CLEAN, POST = "node0 fw/clean node0", "node1 fw/post one-7 node0"
-
-
-@dataclass
-class NetworkSite:
-    """The simulated site, whose VM 7 has a filtered NIC, with mock drivers on its nodes."""
-
-    site: Site
-    root: Path
-
-    @property
-    def calls(self) -> list[str]:
-        return (self.root / "calls").read_text().splitlines()
-
-    def poll(self, times: int = 6) -> None:
-        """Poll, and wait for the background jobs that each poll starts."""
-        for _time in range(times):
-            self.site.poll(1)
-            steps = self.site.manager._networks
-            wait([*steps._jobs.values(), *steps._audits.values()])
-
-    def interrupt_migration(self) -> None:
-        """Simulate a live migration of VM 7 to node1 whose driver died after the VM arrived."""
-        cloud = self.site.cloud
-        cloud.history(7)[-1].update(ACTION=LIVE_MIGRATE, UID=ADA)
-        cloud.begin(7, (3, MIGRATING), 1, 0, -1)
-        cloud.arrived.add(7)
-        (self.root / "node0/domains").write_text("")
-        (self.root / "node1/domains").write_text("one-7\none-8\n")
-
-    def finish(self, number: int = 7) -> int:
-        return commands.finish_networks(self.site.config, Client(self.site.cloud.url, self.site.session, 5), [number])
-
-    def cause(self) -> str:
-        """Return why `status` does not count VM 7 as protected."""
-        state = status.read_state(self.site.config, Client(self.site.cloud.url, self.site.session, 5))
-        state = replace(state, bmcs=frozenset(self.site.config.addresses))
-        return evaluate(state, ACT_POLICY, Setup(frozenset(self.site.config.addresses))).vms[0].cause
 
 
 @pytest.fixture
-def network(site, tmp_path, monkeypatch):
-    root = tmp_path / "rack"
-    drivers = {f"vnm/{name}/{action}": DRIVER for name in ("fw", "ovswitch") for action in ("post", "clean")}
-    scripts = {**drivers, **{f"bin/{name}": text for name, text in PROGRAMS.items()}}
-    files = {"calls": "", "node0/domains": "one-7\n", "node0/rules": "-N one-7-0-i\n", "node1/rules": ""}
-    for name, text in {**files, **{name: f"#!/bin/sh\n{text}" for name, text in scripts.items()}}.items():
-        (root / name).parent.mkdir(parents=True, exist_ok=True)
-        (root / name).write_text(text)
-        (root / name).chmod(0o755)
-    monkeypatch.setattr(ssh, "SSH", (str(root / "bin/ssh"),))
-    monkeypatch.setattr(network_drivers, "DRIVERS", root / "vnm")
-    monkeypatch.setattr(site, "read_node_scripts", lambda: str(root))
-    monkeypatch.setattr(leader, "follow", lambda *_arguments: None)
-    site.cloud.nics[7] = ["fw"]
-    return NetworkSite(site, root)
+def drivers(site):
+    """Return the calls of the network drivers on the nodes. vm1 has a filtered NIC."""
+    calls = []
+
+    def note(execute, shell, host, command):
+        if "/vnm/" in command:
+            calls.append(f"{host.name} {command.rpartition('/vnm/')[2]}")
+        return execute(shell, host, command)
+
+    site.wrap(Shell, "execute", note)
+    return calls
 
 
-def test_firewall_rules_of_an_interrupted_migration_are_moved_to_the_target_node_once(network):
-    network.interrupt_migration()
-    network.poll(40)
-    assert (network.site.cloud.guests[7], network.calls) == ((RUNNING, 1), [CLEAN, POST])
-    assert (network.site.cloud.unfinished, network.site.waits, network.cause()) == ({0: "", 1: ""}, "", "")
-    document = ElementTree.fromstring(base64.b64decode((network.root / "node1/input").read_text()))
-    assert [one.text for one in document.findall("HISTORY_RECORDS/HISTORY/HOSTNAME")] == ["node1"]
+def interrupt_migration(site):
+    """Have the leader fail after vm1 has arrived on node2 by live migration."""
+    site.inject("migrate", host=2)
+    site.until(lambda: site.vm.result)
+    site.inject("driver")
+    site.restart()
+
+
+def find_cause(site):
+    """Return why `status` does not count vm1 as protected."""
+    found = evaluate(site.operate(status.read_state), ACT_POLICY, Setup(frozenset(site.config.addresses)))
+    return next(one.cause for one in found.vms if one.id == 1)
+
+
+def test_firewall_rules_of_an_interrupted_migration_are_moved_to_the_target_node_once(site, drivers):
+    interrupt_migration(site)
+    site.until(lambda: len(drivers) == 2)
+    site.idle(400)
+    assert (site.locate(), drivers) == ("node2", [CLEAN, POST])
+    assert [host.template.get(UNFINISHED) for host in site.cloud.hosts.values()] == [None, "", ""]
+    assert (site.waits, find_cause(site)) == ("", "")
+
+
+def test_each_installed_network_driver_runs_once_with_the_vms_current_record(site, tmp_path, monkeypatch):
+    for script in (tmp_path / "vnm" / name / action for name in ("fw", "ovswitch") for action in ("post", "clean")):
+        script.parent.mkdir(parents=True, exist_ok=True)
+        script.write_text(DRIVER)
+        script.chmod(0o755)
+    monkeypatch.setattr(ssh, "SSH", ("sh", "-c", 'NODE=$0 exec sh -c "$1"'))
+    monkeypatch.setattr(ssh, "domains", lambda node: {"one-1"} if node == "node2" else set())
+    monkeypatch.setattr(network_drivers, "DRIVERS", tmp_path / "vnm")
+    monkeypatch.setattr(env(), "read_node_scripts", lambda: str(tmp_path))
+    nics = "".join(f"<NIC><NIC_ID>1</NIC_ID><VN_MAD>{name}</VN_MAD></NIC>" for name in ("ovswitch", "fw", "../vnm/fw"))
+    site.edits = {"</NIC>": f"</NIC>{nics}"}
+    site.inject("migrate", host=2)
+    oned = SimpleNamespace(call=lambda method, *arguments: site.api.call(SESSION, method, arguments))
+    errors = network_drivers.run_job(oned, NetworkJob(1, ("node1",), "node2", True, 1))
+    assert errors == {"node1": "", "node2": "ovswitch/post exited with status 1 (ovs-vsctl: No space left)"}
+    calls = [call.replace("fw/", f"{name}/") for call in (CLEAN, POST) for name in ("fw", "ovswitch")]
+    assert (tmp_path / "calls").read_text().splitlines() == calls
+    document = ElementTree.fromstring(base64.b64decode((tmp_path / "vnm/fw/post.input").read_text()))
+    assert [one.text for one in document.findall("HISTORY_RECORDS/HISTORY/HOSTNAME")] == ["node2"]
     assert document.findtext("TEMPLATE/NIC/VN_MAD") == "fw"
 
 
-def test_each_installed_network_driver_runs_once(network):
-    network.site.cloud.nics[7] = ["fw", "ovswitch", "fw", "../bin"]
-    network.interrupt_migration()
-    network.poll()
-    assert [call.split()[1] for call in network.calls] == ["fw/clean", "ovswitch/clean", "fw/post", "ovswitch/post"]
+def test_failed_network_driver_run_is_reported_and_retried_by_the_next_leader(site, drivers):
+    broken = {"/post "}
+    site.wrap(Shell, "execute", lambda run, *call: None if any(word in call[2] for word in broken) else run(*call))
+    interrupt_migration(site)
+    site.until(lambda: all(part in site.waits for part in ("VM 1 on node2", "status 1", "finish-network 1")))
+    assert (site.locate(), find_cause(site)) == ("node2", "network")
+    broken.clear()
+    site.restart()
+    site.run(6)
+    assert (drivers, find_cause(site)) == ([CLEAN, POST], "")
 
 
-def test_failed_network_driver_run_is_reported_and_retried_by_the_next_leader(network):
-    network.interrupt_migration()
-    (network.root / "node1/broken").touch()
-    network.poll()
-    assert (network.site.cloud.guests[7], network.cause()) == ((RUNNING, 1), "network")
-    assert all(part in network.site.waits for part in ("VM 7 on node1", "No space left", "finish-network 7"))
-    (network.root / "node1/broken").unlink()
-    network.site.restart()
-    network.poll(3)
-    assert (network.calls.count(CLEAN), network.calls[-1], network.cause()) == (1, POST, "")
+def test_hung_network_driver_does_not_delay_a_vm_restart(site):
+    scripts = site.watch(network_drivers, "_run_drivers", hangs=True)
+    interrupt_migration(site)
+    site.until(lambda: scripts)
+    site.inject("crash", vm=3)
+    site.until(lambda: site.locate(3), 12)
+    assert find_cause(site) == "network"
 
 
-def test_hung_network_driver_does_not_delay_a_vm_restart(network):
-    network.interrupt_migration()
-    (network.root / "node1/hangs").touch()
-    try:
-        network.site.poll(4)
-        network.site.cloud.gone[8] = "failed"
-        network.site.poll(4)
-        assert ("resume", 8, simulated_site.MANAGER) in network.site.cloud.commands
-        assert network.cause() == "network"
-    finally:
-        (network.root / "node1/hangs").unlink()
-        network.poll(1)
+def test_network_of_a_vm_whose_boot_was_interrupted_is_set_up_before_opennebula_sees_it_run(site, drivers):
+    site.inject("crash")
+    site.until(lambda: site.vm.state == BOOT_POWEROFF and site.vm.result)
+    site.inject("driver")
+    site.restart()
+    site.run(12)
+    assert drivers == [], "the driver may still be running"
+    site.until(lambda: drivers, 10)
+    assert (site.vm.state, drivers) == (BOOT_POWEROFF, ["node1 fw/post one-1 node1"])
 
 
-def test_network_of_a_vm_whose_boot_was_interrupted_is_set_up_before_opennebula_sees_it_run(network):
-    network.site.cloud.nics[7] = ["ovswitch"]
-    network.site.cloud.begin(7, BOOT_POWEROFF, 0, RESUME, ADA)
-    network.site.cloud.arrived.add(7)
-    network.poll(1)
-    assert network.calls == [], "the driver may still be running"
-    network.poll()
-    assert network.calls == ["node0 ovswitch/post one-7 node0"]
+def test_network_of_a_healthy_vm_is_not_touched(site, drivers):
+    site.idle(400)
+    assert (drivers, site.changes) == ([], [])
 
 
-def test_network_of_a_healthy_vm_is_not_touched(network):
-    network.poll(40)
-    assert (network.calls, network.site.cloud.changes) == ([], [])
+def test_missing_firewall_rules_are_repaired_after_a_second_check(site, drivers):
+    site.node.rules = {10}
+    site.restart()
+    site.run(12)
+    assert drivers == []
+    site.run(20)
+    assert drivers == ["node1 fw/post one-1 node1"]
 
 
-def test_missing_firewall_rules_are_repaired_after_a_second_check(network):
-    (network.root / "node0/rules").write_text("-N one-70-0-i\n")
-    network.poll(2)
-    assert network.calls == []
-    network.poll(10)
-    assert network.calls == ["node0 fw/post one-7 node0"]
+def test_firewall_rules_that_are_being_replaced_or_unreadable_are_not_repaired(site, drivers):
+    site.inject("firewall")
+    site.restart()
+    site.run(10)
+    site.node.rules = {1}
+    site.run(20)
+    site.wrap(Shell, "execute", lambda run, *call: None if "iptables" in call[2] else run(*call))
+    site.idle(400)
+    assert drivers == []
 
 
-def test_firewall_rules_that_are_being_replaced_or_unreadable_are_not_repaired(network):
-    (network.root / "node0/rules").write_text("")
-    network.poll(2)
-    (network.root / "node0/rules").write_text("-N one-7-0-i\n")
-    network.poll()
-    (network.root / "node0/rules").unlink()
-    network.poll(40)
-    assert network.calls == []
+def test_report_mode_suggests_a_finish_network_command_that_repairs_the_vm(site, drivers):
+    site.restart(policy=replace(ACT_POLICY, reports=True))
+    interrupt_migration(site)
+    site.until(lambda: "finish-network 1" in site.waits)
+    assert (drivers, find_cause(site)) == ([], "network")
+    assert (site.operate(commands.finish_networks, [1]), "onevm recover --success 1" in site.log) == (1, True)
+    site.cloud.succeed(site.vm)
+    assert (site.operate(commands.finish_networks, [1]), drivers) == (0, [CLEAN, POST])
+    site.run(4)
+    assert (find_cause(site), site.waits) == ("", "")
 
 
-def test_report_mode_suggests_a_finish_network_command_that_repairs_the_vm(network, capsys):
-    network.site.restart(policy=Policy(reports=True))
-    network.interrupt_migration()
-    network.poll()
-    assert (network.calls, network.cause(), "finish-network 7" in network.site.waits) == ([], "network", True)
-    assert (network.finish(), "onevm recover --success 7" in capsys.readouterr().err) == (1, True)
-    network.site.cloud.guests[7] = RUNNING, 1
-    assert (network.finish(), network.calls) == (0, [CLEAN, POST])
-    network.poll()
-    assert (network.cause(), network.site.waits) == ("", "")
+def test_firewall_rules_are_not_removed_while_libvirt_has_the_vm(site, drivers):
+    site.leader.leads, site.cloud.hosts[2].template[UNFINISHED] = None, "1"
+    site.wrap(Shell, "domains", lambda read, *call: read(*call) | {"one-1"})
+    assert (site.operate(commands.finish_networks, [1]), drivers) == (1, ["node1 fw/post one-1 node1"])
+    assert "libvirt still has the VM" in site.log
 
 
-def test_firewall_rules_are_not_removed_while_libvirt_has_the_vm(network, capsys):
-    network.site.cloud.unfinished[1] = "7"
-    (network.root / "node1/domains").write_text("one-7\n")
-    assert (network.finish(), network.calls) == (1, ["node0 fw/post one-7 node0"])
-    assert "libvirt still has the VM" in capsys.readouterr().err
-
-
-def test_outdated_network_repair_job_does_nothing(network):
-    oned = Client(network.site.cloud.url, network.site.session, 5)
-    network.interrupt_migration()
-    assert (network_drivers.run_job(oned, NetworkJob(7, ("node0",), record=0)), network.calls) == ({}, [])
+def test_outdated_network_repair_job_does_nothing(site, drivers):
+    site.inject("migrate", host=2)
+    site.until(site.has_failed_over)
+    job = NetworkJob(1, ("node1",), record=0)
+    assert (site.operate(lambda _config, oned: network_drivers.run_job(oned, job)), drivers) == ({}, [])
 
 
 def test_no_network_repair_is_planned_for_a_migration_in_progress():

@@ -3,66 +3,65 @@
 
 from __future__ import annotations
 
-import json
-from types import SimpleNamespace
-
 import pytest
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.ceph import Ceph, CephError
 
-from tests.support.ha_manager import simulated_site
-from tests.support.ha_manager.simulated_site import BOOT_FAILED, POWEROFF, RUNNING
-
-site = simulated_site.site
+from tests.support.ha_manager.model.cloud import BOOT_FAILURE, OFF
 
 
 @pytest.fixture
-def monitors(site, monkeypatch):
-    """Ceph's monitors. `full` names the full pool, and None means that they do not respond."""
-    found = SimpleNamespace(full="", asked=0)
+def site(start):
+    return start("bmc", "ceph")
 
-    def send(_self, daemon, commands, _timeout):
-        assert (daemon, commands) == ("mon", [{"prefix": "health", "detail": "detail"}])
-        found.asked += 1
-        if found.full is None:
+
+def name_pool(site, pool):
+    """Have the monitors name another pool as full, or with None not respond. Return the record of their queries."""
+
+    def send(function, *arguments):
+        if pool is None:
             raise CephError("timed out")
-        check = {"detail": [{"message": f"pool '{found.full}' is full (no space)"}]}
-        return [json.dumps({"checks": {"POOL_FULL": check} if found.full else {}})]
+        return [line.replace("'one'", f"'{pool}'") for line in function(*arguments)]
 
-    monkeypatch.setattr(Ceph, "_send", send)
-    monkeypatch.setattr(Ceph, "_query", lambda *_arguments: {})
-    for name in ("add_to_blocklist", "remove_from_blocklist"):
-        monkeypatch.setattr(Ceph, name, lambda _self, _addresses: None)
-    site.restart(ceph=Ceph("", "", "one"))
-    return found
+    site.wrap(Ceph, "_send", send)
+    return site.watch(Ceph, "_send")
 
 
-def test_moved_vm_waits_for_space_and_then_starts(site, monitors, capsys):
-    monitors.full, site.cloud.locked = "one", 1000
-    site.fail_node0()
-    site.until(lambda: site.cloud.guests[7] == (BOOT_FAILED, 1))
-    commands = list(site.cloud.commands)
-    site.poll(90)
-    log = capsys.readouterr().err
-    assert (site.cloud.commands, "while Ceph is full" in log, "locked" in log) == (commands, True, False)
-    monitors.full, site.cloud.locked = "", 0
-    site.until(lambda: site.cloud.guests[7] == (RUNNING, 1) and 7 not in site.cloud.gone)
+def make_space(site):
+    site.faults.clear()
+    site.vm.broken = 0
 
 
-def test_crashed_vm_waits_for_space_and_then_starts(site, monitors):
-    monitors.full, site.cloud.resumes_to = "one-fs-data", POWEROFF
-    site.cloud.power_off(7)
-    site.poll(90)
-    assert (site.cloud.guests[7], site.cloud.commands) == ((POWEROFF, 0), [])
-    monitors.full, site.cloud.resumes_to = "", RUNNING
-    site.poll(3)
-    assert site.cloud.guests[7] == (RUNNING, 0)
+def test_moved_vm_waits_for_space_and_then_starts(site):
+    site.inject("full")
+    site.inject("link")
+    site.until(lambda: "while Ceph is full" in site.log)
+    site.commands.clear()
+    site.cloud.log.clear()
+    site.idle(900)
+    assert (site.vm.state, site.commands, "locked" in site.log) == (BOOT_FAILURE, [], False)
+    make_space(site)
+    site.until(site.has_failed_over)
 
 
-@pytest.mark.parametrize("full", ["archive", None])
-def test_other_pool_or_a_failed_query_delays_no_restart(site, monitors, full):
-    monitors.full = full
-    site.poll(10)
-    assert monitors.asked == 0
-    site.cloud.power_off(7)
-    site.poll(2)
-    assert (site.cloud.guests[7], monitors.asked) == ((RUNNING, 0), 1)
+def test_crashed_vm_waits_for_space_and_then_starts(site):
+    name_pool(site, "one-fs-data")
+    site.inject("full")
+    site.inject("crash")
+    site.cloud.probe(site.node)
+    site.idle(900)
+    assert (site.vm.state, site.commands) == (OFF, [])
+    make_space(site)
+    site.until(site.locate, 40)
+
+
+@pytest.mark.parametrize("pool", ["archive", None])
+def test_other_pool_or_a_failed_query_delays_no_restart(site, pool):
+    queries = name_pool(site, pool)
+    site.inject("full")
+    site.vm.broken = 0
+    site.run(20)
+    assert not queries
+    site.inject("crash")
+    site.cloud.probe(site.node)
+    site.until(site.locate, 10)
+    assert [query[1:3] for query in queries] == [("mon", [{"prefix": "health", "detail": "detail"}])]

@@ -3,39 +3,44 @@
 
 from __future__ import annotations
 
-from tests.support.ha_manager import simulated_site
-from tests.support.ha_manager.simulated_site import BOOT_FAILED, POWEROFF, RUNNING
-
-site = simulated_site.site
+from tests.support.ha_manager.model.cloud import BOOT_FAILURE, OFF
 
 
 def test_vm_restart_on_a_returned_node_waits_until_its_storage_is_mounted(site):
-    site.cloud.marks, site.mounted["node0"] = {0: "on 7"}, None
-    site.cloud.power_off(7)
-    site.poll(40)
-    assert (site.cloud.changes, "node0 has not mounted" in site.waits) == ([], True)
-    site.mounted["node0"] = site.clock
-    site.poll(4)
-    assert (site.cloud.guests[7], site.cloud.marks, site.waits) == ((RUNNING, 0), {0: ""}, "")
+    site.cloud.slots = 1
+    site.inject("link", seconds=12)
+    site.until(lambda: site.mark == "on 1")
+    site.inject("storage")
+    site.until(lambda: site.vm.state == OFF)
+    site.run(4)
+    site.calls.clear()
+    site.run(40)
+    assert (site.changes, "node1 has not mounted" in site.waits) == ([], True)
+    site.idle(360)
+    assert (site.vm.state, set(site.changes) - {"host.update"}) == (OFF, set())
+    site.repair()
+    site.until(lambda: (site.locate(), site.mark, site.waits) == ("node1", "", ""), 40)
 
 
-def test_failing_vm_restart_is_retried_on_two_nodes_and_then_reported(site, capsys):
-    site.cloud.marks, site.cloud.resumes_to = {0: "on 7"}, POWEROFF
-    site.cloud.power_off(7)
-    site.poll(50)
-    starts = ["resume"] * site.config.policy.restarts
-    assert [command for command, _vm, _user in site.cloud.commands] == [*starts, "migrate", *starts]
-    assert (site.cloud.marks, "host.status" in site.cloud.calls) == ({0: ""}, False)
-    assert "onevm show 7" in capsys.readouterr().err
+def test_failing_vm_restart_is_retried_on_two_nodes_and_then_reported(site):
+    site.inject("broken")
+    site.inject("crash")
+    site.cloud.probe(site.node)
+    site.mark = "on 1"
+    site.idle(600)
+    starts = ["resume"] * site.policy.restarts
+    assert [command for command, _vm, _user in site.commands] == [*starts, "migrate", *starts]
+    assert (site.mark, "host.status" in site.changes) == ("", False)
+    assert "onevm show 1" in site.log
 
 
 def test_fenced_node_is_powered_on_while_its_moved_vm_waits_for_storage(site):
-    site.cloud.locked = 1
-    site.fail_node0()
-    site.until(lambda: site.cloud.guests[7] == (BOOT_FAILED, 1))
-    site.mounted["node1"] = None
-    site.poll(40)
-    assert (site.cloud.marks, "node1 has not mounted" in site.waits) == ({0: "on"}, True)
-    site.mounted["node1"] = site.clock
-    site.poll(2)
-    assert site.cloud.guests[7] == (RUNNING, 1)
+    site.inject("broken")
+    site.inject("link")
+    site.until(lambda: site.vm.state == BOOT_FAILURE)
+    site.inject("nas")
+    site.vm.broken = 0
+    site.idle(400)
+    assert (site.mark, site.node.powered, "node2 has not mounted" in site.waits) == ("on", True, True)
+    site.repair("nas")
+    site.until(site.has_failed_over, 30)

@@ -4,119 +4,116 @@
 from __future__ import annotations
 
 from dataclasses import replace
+from pathlib import Path
 
 import pytest
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover import stalls
-from ansible_collections.nebula.ha.plugins.daemons.vm_failover.agent.protocol import Report
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.config import DEPLOY_SCRIPT
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.decide.state import Policy
-from ansible_collections.nebula.ha.plugins.daemons.vm_failover.observe import orphans, vms
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.observe import vms
 
-from tests.support.ha_manager import simulated_site
-from tests.support.ha_manager.simulated_site import ADA, BOOT_FAILED, RUNNING, SHUTDOWN_POWEROFF
+from tests.support.ha_manager.model.cloud import BOOT_FAILURE, OFF, ONEADMIN, PROLOG
 
-site = simulated_site.site
-LIVE_MIGRATE, GRACEFUL_POWEROFF = 2, 19
-PATCHED = '. "$(dirname "$0")/nebula_repeated_deploy.sh"'
+PATCHED = b'. "$(dirname "$0")/nebula_repeated_deploy.sh"'
 CLOSED = {"RESERVED_CPU": "100%", "NEBULA_HA_CLOSED": "RESERVED_CPU=-300%"}
 
 
-@pytest.fixture
-def without_drivers(monkeypatch):
-    monkeypatch.setattr(orphans, "_find_idle", lambda suspects, _hosts: {one.guest.id: False for one in suspects})
+def read_reservation(host):
+    return {name: value for name, value in host.template.items() if name in CLOSED}
 
 
 @pytest.mark.parametrize("fault", ["down", "shutting down"])
-def test_node_is_closed_during_its_fault_and_opened_by_any_leader_in_any_mode(site, fault):
-    site.cloud.reservations[0] = {"RESERVED_CPU": "-300%"}
+def test_node_is_closed_during_its_fault_and_opened_by_any_leader_in_any_mode(start, fault):
+    site = start()
+    site.node.template["RESERVED_CPU"] = "-300%"
     if fault == "down":
-        site.fail_node0()
+        site.inject("link")
     else:
-        site.stale["node0"] = Report(running=frozenset({7}), shutting_down=True)
-    site.poll()
-    assert site.cloud.reservations == {0: CLOSED}
-    site.restart(policy=Policy())
-    site.poll(1)
-    assert site.cloud.reservations == {0: CLOSED}
-    site.reconnect()
+        site.stale["node1"] = {"shutting_down": True}
+    site.until(lambda: read_reservation(site.node) == CLOSED, 10)
+    site.run(10)
+    assert [read_reservation(host) for host in site.cloud.hosts.values()] == [{}, CLOSED, {}]
+    assert len(site.calls["host.update"]) == 1
+    site.restart(policy=Policy(reports=True))
+    site.repair()
     site.stale.clear()
-    site.poll()
-    assert site.cloud.reservations == {0: {"RESERVED_CPU": "-300%", "NEBULA_HA_CLOSED": ""}}
+    site.until(lambda: read_reservation(site.node) == {"RESERVED_CPU": "-300%", "NEBULA_HA_CLOSED": ""})
+
+
+def test_new_leader_keeps_an_unresponsive_node_closed_even_in_report_mode(start):
+    site = start()
+    site.inject("link")
+    site.until(lambda: site.node.closed)
+    site.restart(policy=Policy(reports=True))
+    site.run(10)
+    assert site.node.closed
 
 
 def test_operators_reservation_outlasts_a_fault(site):
-    site.cloud.reservations = {0: {"RESERVED_CPU": "100%"}, 1: {**CLOSED, "RESERVED_CPU": "50"}}
-    site.fail_node0()
-    site.poll()
-    site.reconnect()
-    site.poll()
-    assert site.cloud.reservations == {0: {"RESERVED_CPU": "100%"}, 1: {"RESERVED_CPU": "50", "NEBULA_HA_CLOSED": ""}}
+    other = site.cloud.hosts[2]
+    site.node.template["RESERVED_CPU"], other.template = "100%", {**CLOSED, "RESERVED_CPU": "50"}
+    site.inject("link")
+    site.until(site.has_failed_over)
+    site.repair()
+    site.until(lambda: not site.mark)
+    assert read_reservation(site.node) == {"RESERVED_CPU": "100%"}
+    assert read_reservation(other) == {"RESERVED_CPU": "50", "NEBULA_HA_CLOSED": ""}
 
 
-def test_no_node_is_closed_in_report_mode(site):
-    site.restart(policy=Policy())
-    site.fail_node0()
-    site.poll()
-    assert site.cloud.changes == []
+def test_no_node_is_closed_in_report_mode(start):
+    site = start("bmc", "report")
+    site.inject("link")
+    site.run(30)
+    assert site.changes == []
 
 
-@pytest.mark.usefixtures("without_drivers")
 def test_attempts_of_a_vm_that_cannot_start_are_counted_across_leaders(site):
-    site.cloud.guests[7], site.cloud.locked = (BOOT_FAILED, 0), 99
-    site.cloud.history(7)[-1]["STIME"] = int(site.unix_time())
+    site.inject("broken")
+    site.inject("crash")
+    site.vm.state, site.vm.new = BOOT_FAILURE, True
+    site.vm.record(began=site.cloud.now)
     for _leader in range(4):
         site.restart()
-        site.poll(20)
-    assert site.cloud.commands == [("retry", 7, 0)] * 5
-    assert site.waits == ""
+        site.idle(300)
+    assert (site.commands, site.waits) == ([("retry", 1, ONEADMIN)] * 5, "")
 
 
-@pytest.mark.usefixtures("without_drivers")
-def test_interrupted_graceful_poweroff_is_sent_again(site, monkeypatch):
-    def recover(cloud, number, operation):
-        cloud.commands.append(("recover", number, operation))
-        cloud.guests[number] = RUNNING, 0
-        cloud.history(number)[-1].update(ACTION=0, UID=-1)
-        return number
-
-    monkeypatch.setattr(simulated_site.Cloud, "_vm_recover", recover)
-    monkeypatch.setattr(simulated_site.Cloud, "_vm_action", simulated_site.Cloud._accept)
-    site.cloud.guests[7], site.cloud.arrived = (SHUTDOWN_POWEROFF, 0), {7}
-    site.cloud.history(7)[-1].update(ACTION=GRACEFUL_POWEROFF, UID=ADA)
-    site.poll()
-    assert site.cloud.commands == [("recover", 7, 0), ("poweroff", 7, 0)]
+def test_interrupted_graceful_poweroff_is_sent_again(site):
+    site.inject("poweroff")
+    site.inject("driver")
+    site.restart()
+    site.until(lambda: site.vm.state == OFF)
+    assert site.commands == [("fail", 1, ONEADMIN), ("poweroff", 1, ONEADMIN)]
 
 
-@pytest.mark.usefixtures("without_drivers")
-@pytest.mark.parametrize("script", [None, "cat > $DEP_FILE", PATCHED])
-def test_running_vm_is_deployed_again_only_with_the_patch(site, tmp_path, script):
-    if script:
-        (tmp_path / "deploy").write_text(script)
-    site.restart(deploy_script=str(tmp_path / "deploy"))
-    site.cloud.guests[7], site.cloud.arrived = ((3, 1), 0), {7}
-    site.poll()
-    assert bool(site.cloud.commands) == (script == PATCHED)
-    assert ("virsh shutdown one-7" in site.waits) == (script != PATCHED)
+@pytest.mark.parametrize("script", [None, b"cat > $DEP_FILE", PATCHED])
+def test_running_vm_is_deployed_again_only_with_the_patch(site, script):
+    del site.leader.files[Path(DEPLOY_SCRIPT)]
+    site.leader.files |= {Path(DEPLOY_SCRIPT): script} if script else {}
+    site.vm.state = PROLOG
+    site.restart()
+    site.run(40)
+    assert bool(site.commands) == (script == PATCHED)
+    assert ("virsh shutdown one-1" in site.waits) == (script != PATCHED)
 
 
-@pytest.mark.usefixtures("without_drivers")
 def test_status_learns_of_a_stalled_operation_until_the_vm_leaves_it(site):
-    site.restart(policy=Policy())
-    site.cloud.guests[7], site.cloud.arrived = ((3, 1), 0), {7}
-    site.poll()
-    guests = vms.read_all(site.manager._oned)
-    assert stalls.read(site.config.stalls, guests) == {7}
+    site.vm.state = PROLOG
+    site.restart(policy=Policy(reports=True))
+    site.until(lambda: "makes no progress" in site.waits)
+    guests = site.operate(lambda _config, oned: vms.read_all(oned))
+    assert stalls.read(site.config.stalls, guests) == {1}
     assert stalls.read(site.config.stalls, [replace(guest, state=2) for guest in guests]) == set()
-    assert "makes no progress" in site.waits
 
 
 def test_driver_leaves_stops_only_to_a_leading_manager_that_acts(site):
-    site.poll(1)
-    assert "node0" in site.config.acts.read_text().splitlines()
-    site.restart(policy=Policy())
-    site.poll(1)
-    assert not site.config.acts.exists()
+    acts = site.config.acts
+    assert "node1" in acts.read_text().splitlines()
+    site.restart(policy=Policy(reports=True))
+    site.run(2)
+    assert not acts.exists()
     site.restart(policy=Policy(reports=False))
-    site.poll(1)
-    site.config.leads.unlink()
-    site.poll(1)
-    assert not site.config.acts.exists()
+    site.until(acts.exists, 2)
+    site.leader.leads = None
+    site.run(2)
+    assert not acts.exists()

@@ -1,120 +1,100 @@
 # SPDX-License-Identifier: Apache-2.0
 """The manager and the command `correct` bring a VM's record to its QEMU, and correct the hosts' used capacity."""
 
+from __future__ import annotations
+
 import sqlite3
 from dataclasses import replace
-from types import SimpleNamespace
 
 import pytest
-from ansible_collections.nebula.ha.plugins.daemons.lib import ssh
-from ansible_collections.nebula.ha.plugins.daemons.vm_failover import commands, status
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover import commands
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.act import bookkeeping
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.env import env
-from ansible_collections.nebula.ha.plugins.daemons.vm_failover.observe.monitor import Observation
-from ansible_collections.nebula.ha.plugins.module_utils._api.client import Client
 
-from tests.support.ha_manager import simulated_site
-from tests.support.ha_manager.simulated_site import MANAGER, POWEROFF, RUNNING
+from tests.support.ha_manager.model.cloud import DONE, MANAGER, MONITORED, OFF, ONEADMIN
 from tests.support.ha_manager.states import NODES, record, vm
-from tests.support.pace import TIMEOUT_S
 
-site = simulated_site.site
-UNDEPLOYED, DONE = (9, 0), (6, 0)
-CORRECTED = [("poweroff-hard", 7, MANAGER), ("migrate", 7, MANAGER), ("resume", 7, 0)]
+CORRECTED = [("poweroff-hard", 1, MANAGER), ("migrate", 1, MANAGER), ("resume", 1, ONEADMIN)]
 
 
 @pytest.fixture
-def qemu(site, tmp_path, monkeypatch):
-    """The nodes that run VM 7, whatever oned records, and those whose libvirt responds."""
-    found, report = SimpleNamespace(nodes={"node1"}, libvirt={"node0", "node1"}), site.report
-
-    def describe(name):
-        one = report(name)
-        return replace(one, running=one.running - {7} | ({7} if name in found.nodes else set()), failed=frozenset())
-
-    def run(name, command, *_timeout):
-        if " destroy " in command and name in found.libvirt:
-            found.nodes.discard(name)
-        answer = {"one-7": "running", "--name": "one-7"}[command.split()[-1]]
-        works = name in found.libvirt
-        return SimpleNamespace(returncode=not works, stdout=answer * (works and name in found.nodes), stderr="down")
-
-    def observe(_config, _agents):
-        reports = {name: site.report(name) for name in site.config.addresses}
-        return Observation(reports=reports, last_reports=reports)
-
-    (tmp_path / "deploy").write_text("nebula_repeated_deploy.sh")
-    site.cloud.system_driver = "shared"
-    site.restart(deploy_script=str(tmp_path / "deploy"))
-    monkeypatch.setattr(site, "report", describe)
-    monkeypatch.setattr(ssh, "run", run)
-    monkeypatch.setattr(status, "observe", observe)
-    monkeypatch.setattr(commands.leader, "follow", lambda *_arguments: None)
-    return found
+def copied(site, monkeypatch):
+    """An operator has started a second copy of vm1 on node2, for which the manager is not to blame."""
+    writers = site.cloud.writers
+    monkeypatch.setattr(site.cloud, "writers", lambda guest: writers(guest)[:1])
+    site.cloud.hosts[2].run(site.vm)
+    site.vm.raced = True
 
 
-def correct(site, keep=None):
-    return commands.correct(site.config, Client(site.config.endpoint, site.session, TIMEOUT_S), 7, keep)
+def list_copies(site):
+    return [host.name for host in site.hosts if 1 in host.domains]
 
 
-def test_record_follows_a_vm_that_was_migrated_with_virsh(site, qemu):
-    site.poll(8, 1.0)
-    assert (site.cloud.guests[7], site.cloud.commands) == ((RUNNING, 1), CORRECTED)
+def test_record_follows_a_vm_that_was_migrated_with_virsh(site):
+    site.inject("virsh", host=2)
+    site.until(lambda: site.locate() == "node2", 20)
+    assert site.commands == CORRECTED
 
 
-def test_undeployed_vm_is_deployed_where_it_runs(site, qemu):
-    site.cloud.power_off(7, action=6)
-    site.cloud.guests[7] = UNDEPLOYED, 0
-    site.poll(3, 1.0)
-    assert (site.cloud.guests[7], site.cloud.commands) == ((RUNNING, 1), [("deploy", 7, 0)])
+def test_undeployed_vm_is_deployed_where_it_runs(site):
+    site.inject("undeploy")
+    site.restart()
+    site.until(lambda: site.locate() == "node1", 10)
+    assert site.commands == [("deploy", 1, ONEADMIN)]
 
 
-def test_outdated_report_does_not_start_a_vm_that_was_powered_off(site, qemu):
-    qemu.nodes = {"node0"}
-    site.stale["node0"], qemu.nodes = site.report("node0"), set()
-    site.cloud.power_off(7, 20, simulated_site.ADA)
-    site.poll(3)
-    assert site.cloud.commands == []
+def test_outdated_report_does_not_start_a_vm_that_was_powered_off(site):
+    site.stale["node1"] = {"running": frozenset({1}), "stopped": frozenset()}
+    site.inject("poweroff")
+    site.until(lambda: site.vm.state == OFF)
+    site.restart()
+    site.run(20)
+    assert site.commands == []
 
 
-def test_vm_is_not_resumed_on_its_node_while_libvirt_is_stopped(site, qemu):
-    qemu.nodes, qemu.libvirt = {"node0"}, set()
-    site.cloud.power_off(7)
-    site.poll(3)
-    assert site.cloud.guests[7] == (POWEROFF, 0)
-    qemu.libvirt = {"node0"}
-    site.poll(3)
-    assert site.cloud.guests[7] == (RUNNING, 0)
+def test_vm_is_not_resumed_on_its_node_while_libvirt_is_stopped(site):
+    site.inject("libvirt")
+    site.vm.state = OFF
+    site.vm.record(action=MONITORED, run_ended=site.cloud.now)
+    site.restart()
+    site.run(20)
+    assert site.commands == []
+    site.repair()
+    site.until(site.locate, 30)
 
 
-def test_command_corrects_the_record_in_report_mode(site, qemu):
-    site.restart(policy=replace(site.config.policy, reports=True))
-    site.poll(3)
-    assert site.cloud.commands == []
-    assert (correct(site), site.cloud.guests[7], site.cloud.commands) == (0, (RUNNING, 1), CORRECTED)
+def test_command_corrects_the_record_in_report_mode(start):
+    site = start("bmc", "report")
+    site.inject("virsh", host=2)
+    site.run(20)
+    assert site.commands == []
+    # The model forbids all commands in report mode, even an operator's.
+    site.cloud.reports = False
+    assert (site.operate(commands.correct, 1, None), site.locate(), site.commands) == (0, "node2", CORRECTED)
 
 
-@pytest.mark.parametrize(("keep", "node"), [("node0", 0), ("node1", 1)])
-def test_command_keeps_the_chosen_copy(site, qemu, keep, node):
-    qemu.nodes = {"node0", "node1"}
-    site.poll(3)
-    assert (correct(site), correct(site, "node9"), len(qemu.nodes), site.cloud.commands) == (1, 1, 2, [])
-    assert (correct(site, keep), qemu.nodes, site.cloud.guests[7]) == (0, {keep}, (RUNNING, node))
+@pytest.mark.usefixtures("copied")
+@pytest.mark.parametrize("keep", ["node1", "node2"])
+def test_command_keeps_the_chosen_copy(site, keep):
+    site.run(20)
+    assert [site.operate(commands.correct, 1, wrong) for wrong in (None, "node9")] == [1, 1]
+    assert (list_copies(site), site.commands) == (["node1", "node2"], [])
+    assert (site.operate(commands.correct, 1, keep), list_copies(site), site.locate()) == (0, [keep], keep)
 
 
-def test_command_fails_if_a_copy_survives(site, qemu, capsys):
-    qemu.nodes, qemu.libvirt = {"node0", "node1"}, {"node1"}
-    assert (correct(site, "node1"), site.cloud.commands) == (1, [])
-    assert "on node0 cannot be destroyed" in capsys.readouterr().err
+@pytest.mark.usefixtures("copied")
+def test_command_fails_if_a_copy_survives(site):
+    site.inject("libvirt")
+    assert (site.operate(commands.correct, 1, "node2"), site.commands) == (1, [])
+    assert "on node1 cannot be destroyed" in site.log
 
 
-def test_allocation_of_a_deleted_vm_is_released_after_30_s(site, monkeypatch):
-    site.cloud.guests[7], site.cloud.leftovers, recounts = (DONE, 0), {1: [7]}, []
-    monkeypatch.setattr(bookkeeping, "recount", lambda _oned, node, guest: recounts.append((node.name, guest.id)))
-    site.poll(3)
-    assert recounts == []
-    site.poll(1)
-    assert recounts == [("node1", 7)]
+def test_allocation_of_a_deleted_vm_is_released_after_30_s(site):
+    site.node.end(1, "stopped")
+    site.vm.state, site.node.leftovers = DONE, {1}
+    site.run(28)
+    assert site.node.leftovers
+    site.until(lambda: not site.node.leftovers, 10)
 
 
 class Database:

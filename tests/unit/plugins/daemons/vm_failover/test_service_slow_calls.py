@@ -6,246 +6,268 @@ from __future__ import annotations
 import signal
 import subprocess
 import threading
+from concurrent.futures import Future
 from pathlib import Path
 from types import SimpleNamespace
 
 import pytest
 from ansible_collections.nebula.ha.plugins.daemons.lib import ssh
-from ansible_collections.nebula.ha.plugins.daemons.vm_failover import hosts
-from ansible_collections.nebula.ha.plugins.daemons.vm_failover.act.leases import Leases
-from ansible_collections.nebula.ha.plugins.daemons.vm_failover.act.power_fencing import power_on
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover import commands
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.act import node_steps
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.act.power_fencing import power_off, power_on
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.act.vm_steps import VmSteps
-from ansible_collections.nebula.ha.plugins.daemons.vm_failover.ceph import Ceph, CephError
-from ansible_collections.nebula.ha.plugins.daemons.vm_failover.decide.state import Lease
-from ansible_collections.nebula.ha.plugins.daemons.vm_failover.env import Environment
-from ansible_collections.nebula.ha.plugins.daemons.vm_failover.observe import observer
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.ceph import Ceph
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.env import Environment, env
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.observe import witnesses, writers
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.observe.monitor import Monitor
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.service import HaManager
 from ansible_collections.nebula.ha.plugins.module_utils._fencing import bmc
 
-from tests.support.doubles.pools import INIT
-from tests.support.ha_manager import simulated_site
-from tests.support.ha_manager.simulated_site import RUNNING, UNKNOWN
+from tests.support.ha_manager.model.cloud import RUNNING, UNKNOWN
+from tests.support.ha_manager.model.faults import FOREVER
+from tests.support.ha_manager.model.frontend import Frontend, Shell
 from tests.support.pace import TIMEOUT_S, wait_until
-from tests.unit.plugins.daemons.vm_failover import test_ceph
-from tests.unit.plugins.daemons.vm_failover.test_ceph import NODE0, fail_node0
 
-site, ceph_hosts = simulated_site.site, test_ceph.ceph_hosts
-
-
-def mark(site):
-    return site.cloud.marks.get(0, "").partition(" ")[0]
+POWER_OFF, CHECK = (node_steps, "power_off"), (writers, "find_unexplained")
+FIND_ADDRESSES, BLOCKLIST = (node_steps.NodeSteps, "_find_addresses"), (Ceph, "add_to_blocklist")
 
 
-def hang(site, *functions):
-    """Fail node0, which has a BMC and Ceph, and poll until the first call of the functions hangs."""
-    site.slow = set(functions)
-    fail_node0(site, bmc=True)
-    site.until(lambda: site.hanging)
+@pytest.fixture
+def site(start):
+    return start("bmc", "ceph")
 
 
-def test_dead_bmc_delays_the_blocklisting_by_three_seconds(site, ceph_hosts):
-    hang(site, "power_off")
-    site.poll(2, 1.0)
-    assert not ceph_hosts.blocklist
-    site.poll(3, 1.0)
-    assert (ceph_hosts.blocklist, site.cloud.guests[7], len(site.hanging)) == (NODE0, (RUNNING, 1), 1)
+def hang(site, function):
+    """Cut node1 off, and run until a call of a function hangs."""
+    calls = site.watch(*function, hangs=True)
+    site.inject("link")
+    site.until(lambda: calls)
+    return calls
 
 
-def test_dead_bmc_delays_the_watchdog_by_three_seconds(site, monkeypatch):
-    leases = {"node0": Lease("a", 10)}
-    monkeypatch.setattr(Leases, "current", lambda _self: leases)
-    monkeypatch.setattr(Leases, "request", lambda _self, name, revoke: leases.update({name: Lease("a", 10, revoke)}))
-    site.slow = {"power_off"}
-    site.fail_node0()
-    site.until(lambda: site.hanging)
-    site.poll(3, 1.0)
-    assert leases["node0"].revoked
-    leases["node0"] = Lease("a", 10, revoked=True, expired=True)
-    site.poll(5)
-    assert (site.cloud.guests[7], mark(site)) == ((RUNNING, 1), "off"), "the power-off holds up only the release"
-    site.finish("power_off")
-    site.until(lambda: mark(site) == "on")
-    assert site.bmc_log == ["on"]
+def hang_release(site):
+    """Let node1 fail and return, and run until the destruction of its stale VMs hangs."""
+    destroying = site.watch(Shell, "destroy_vms", hangs=True)
+    site.inject("link")
+    site.until(site.has_failed_over)
+    site.repair()
+    site.until(lambda: destroying)
+    return destroying
 
 
-def test_slow_bmc_still_powers_a_blocklisted_node_off_and_on(site, ceph_hosts):
-    hang(site, "power_off")
-    site.until(lambda: site.cloud.guests[7] == (RUNNING, 1))
-    site.finish("power_off")
-    site.poll(2)
-    assert (site.bmc_log, mark(site), ceph_hosts.blocklist) == (["off", "status", "on"], "on", set())
+def test_dead_bmc_delays_the_blocklisting_by_three_seconds(site):
+    blocklisting, off = site.watch(*BLOCKLIST), hang(site, POWER_OFF)
+    site.until(site.has_failed_over)
+    assert (site.node.blocklisted, len(off)) == (True, 1)
+    assert 3 <= blocklisting.times[0] - off.times[0] < 5
 
 
-def test_bmc_that_has_failed_is_not_tried_again_on_a_blocklisted_node(site, ceph_hosts):
-    (site.directory / "bmc.broken").touch()
-    fail_node0(site, bmc=True)
-    site.poll()
-    assert (site.bmc_log, mark(site), "BMC" in site.waits) == (["off", "status"], "shut-out", False)
+def test_dead_bmc_delays_the_watchdog_by_three_seconds(start):
+    site = start("bmc", "watchdog")
+    revoking, off = site.watch(Frontend, "revoke_lease"), hang(site, POWER_OFF)
+    site.until(site.has_failed_over)
+    assert 3 <= revoking.times[0] - off.times[0] < 5
+    assert site.mark == "off", "the power-off holds up only the release"
+    off.hangs = False
+    site.until(lambda: site.bmc_log)
+    assert (site.bmc_log, site.mark) == (["on"], "on")
 
 
-def test_returned_node_is_not_powered_off_and_is_released_only_after_the_command_has_ended(site, ceph_hosts):
-    hang(site, "power_off")
-    site.until(lambda: site.cloud.guests[7] == (RUNNING, 1))
-    site.reconnect()
-    site.poll(3)
-    site.finish("power_off")
-    site.poll(5, 1.0)
-    assert (mark(site), ceph_hosts.blocklist) == ("shut-out", NODE0)
-    site.until(lambda: not mark(site))
-    assert (site.bmc_log, ceph_hosts.blocklist, site.waits) == ([], set(), "")
+def test_slow_bmc_still_powers_a_blocklisted_node_off_and_on(site):
+    off = hang(site, POWER_OFF)
+    site.until(site.has_failed_over)
+    off.hangs = False
+    site.until(lambda: "on" in site.bmc_log, 20)
+    assert (site.bmc_log, site.mark, site.cloud.blocklist) == (["off", "status", "on"], "on", set())
 
 
-def test_former_leader_sends_no_power_off_even_before_its_next_poll(site, ceph_hosts):
-    hang(site, "power_off")
-    site.config.leads.unlink()
-    site.finish("power_off")
-    site.poll(2)
-    assert (site.bmc_log, site.cloud.marks) == ([], {})
+def test_bmc_that_has_failed_is_not_tried_again_on_a_blocklisted_node(site):
+    site.inject("bmc")
+    site.inject("link")
+    site.until(site.has_failed_over)
+    site.idle(60)
+    assert (site.bmc_log, site.node.mark, "BMC" in site.waits) == (["off", "status"], "shut-out", False)
+
+
+def test_returned_node_is_not_powered_off_and_is_released_only_after_the_command_has_ended(site):
+    off = hang(site, POWER_OFF)
+    site.until(site.has_failed_over)
+    site.repair()
+    site.run(16)
+    off.hangs = False
+    site.run(8)
+    assert (site.node.mark, site.node.blocklisted) == ("shut-out", True)
+    site.until(lambda: not site.mark)
+    assert (site.bmc_log, site.cloud.blocklist, site.waits) == ([], set(), "")
+
+
+def test_former_leader_sends_no_power_off_even_before_its_next_poll(site):
+    off = hang(site, POWER_OFF)
+    polls = site.watch(HaManager, "poll", hangs=True)
+    site.run(2)
+    site.leader.leads, off.hangs = None, False
+    site.run(2)
+    polls.hangs = False
+    site.run(4)
+    assert (site.bmc_log, site.node.mark) == ([], "")
 
 
 @pytest.mark.parametrize("confirmed", [True, False])
-def test_new_leader_repeats_the_power_off_of_a_blocklisted_node_if_it_is_confirmed(site, ceph_hosts, confirmed):
-    hang(site, "power_off")
-    site.until(lambda: site.cloud.guests[7] == (RUNNING, 1))
-    site.ssh.confirms = confirmed
-    site.slow.clear()
+def test_new_leader_repeats_the_power_off_of_a_blocklisted_node_if_it_is_confirmed(site, confirmed):
+    off = hang(site, POWER_OFF)
+    site.until(site.has_failed_over)
+    for witness in () if confirmed else site.frontends:
+        witness.faults["sshd"] = FOREVER
     site.restart()
-    site.poll(4)
+    off.hangs = False
+    site.run(24)
     assert site.bmc_log == (["off", "status", "on"] if confirmed else [])
 
 
-def test_former_leader_does_not_continue_a_release(site, ceph_hosts):
-    fail_node0(site)
-    site.until(lambda: site.cloud.guests[7] == (RUNNING, 1))
-    site.slow = {"destroy_vms"}
-    site.reconnect()
-    site.until(lambda: site.hanging)
-    site.config.leads.write_text("3")
-    site.finish("destroy_vms")
-    site.fail_node0()
-    site.poll(2)
-    assert (mark(site), ceph_hosts.blocklist) == ("shut-out", NODE0)
+def test_former_leader_does_not_continue_a_release(start):
+    site = start("ceph")
+    destroying = hang_release(site)
+    site.leader.leads = "3"
+    site.inject("link")
+    site.tick()
+    destroying.hangs = False
+    site.run(12)
+    assert (site.node.mark, site.node.blocklisted) == ("shut-out", True)
 
 
-def test_hanging_blocklisting_delays_no_failover_by_bmc_and_is_undone_after_it_has_ended(site, ceph_hosts):
-    hang(site, "power_off", "add_to_blocklist")
-    site.until(lambda: mark(site) == "shuts-out")
-    site.finish("power_off")
-    site.poll(4)
-    assert (site.cloud.guests[7], mark(site)) == ((RUNNING, 1), "off")
-    site.finish("add_to_blocklist")
-    site.poll(2)
-    assert (mark(site), ceph_hosts.blocklist) == ("on", set())
+def test_hanging_blocklisting_delays_no_failover_by_bmc_and_is_undone_after_it_has_ended(site):
+    off, blocklisting = site.watch(*POWER_OFF, hangs=True), hang(site, BLOCKLIST)
+    assert site.node.mark == "shuts-out"
+    off.hangs = False
+    site.until(site.has_failed_over, 20)
+    assert site.node.mark == "off"
+    blocklisting.hangs = False
+    site.until(lambda: site.mark == "on", 20)
+    assert ("Ceph blocklists" in site.log, site.cloud.blocklist) == (True, set())
 
 
-def test_node_with_a_slow_bmc_is_powered_on_even_if_its_own_ceph_has_no_quorum(site, ceph_hosts, monkeypatch):
-    def time_out(*_arguments, **_options):
-        raise CephError("timed out")
-
-    monkeypatch.setattr(Ceph, "_run", time_out)
-    site.restart(own_ceph=True)
-    hang(site, "power_off")
+def test_node_with_a_slow_bmc_is_powered_on_even_if_its_own_ceph_has_no_quorum(start):
+    site = start("bmc", "ceph", own_ceph=True)
+    site.leader.faults["storage"] = FOREVER
+    off = hang(site, POWER_OFF)
     site.until(lambda: "cannot be blocklisted" in site.waits)
-    site.finish("power_off")
-    site.poll(5)
-    assert site.bmc_log == ["off", "status", "on"]
+    off.hangs = False
+    site.until(lambda: site.bmc_log == ["off", "status", "on"])
 
 
 @pytest.mark.parametrize("change", ["returned", "paused"])
-def test_blocklisting_that_is_still_being_prepared_is_cancelled(site, ceph_hosts, monkeypatch, change):
-    site.slow = {"_find_addresses"}
-    fail_node0(site)
-    site.until(lambda: site.hanging)
+def test_blocklisting_that_is_still_being_prepared_is_cancelled(start, change):
+    site = start("ceph")
+    preparing = hang(site, FIND_ADDRESSES)
     if change == "returned":
-        site.reconnect()
+        site.repair()
     else:
-        monkeypatch.setattr(observer, "read_pause", lambda _oned: "manual")
-    site.poll(1)
-    site.finish("_find_addresses")
-    site.poll(3)
-    assert (site.cloud.marks, ceph_hosts.blocklist) == ({}, set())
+        site.inject("pause")
+    site.run(8)
+    preparing.hangs = False
+    site.run(10)
+    assert (site.mark, "Ceph blocklists" in site.log) == ("", False)
 
 
-def test_node_that_fails_again_during_its_release_is_fenced_without_the_boot_timeout(site, ceph_hosts):
-    fail_node0(site)
-    site.until(lambda: site.cloud.guests[7] == (RUNNING, 1))
-    site.slow = {"destroy_vms"}
-    site.reconnect()
-    site.until(lambda: site.hanging)
-    site.fail_node0()
-    site.poll(1, 4.0)
-    site.finish("destroy_vms")
-    site.poll(1, 1.0)
-    assert not ceph_hosts.blocklist
-    site.poll(4)
-    assert (mark(site), ceph_hosts.blocklist) == ("shut-out", NODE0)
+def test_node_that_fails_again_during_its_release_is_fenced_without_the_boot_timeout(start):
+    site = start("ceph")
+    unblocking = site.watch(Ceph, "remove_from_blocklist", hangs=True)
+    hang_release(site).hangs = False
+    site.until(lambda: unblocking)
+    site.inject("link")
+    site.run(6)
+    unblocking.hangs = False
+    site.until(lambda: not site.cloud.blocklist, 4)
+    site.until(lambda: site.node.mark == "shut-out" and site.node.blocklisted, 30)
 
 
-def test_blocklisting_does_not_overwrite_an_operators_confirmation(site, ceph_hosts):
-    site.slow = {"add_to_blocklist", "check"}
-    fail_node0(site)
-    site.until(lambda: site.hanging)
-    pool = hosts.HostPool.read(site.manager._oned)
-    hosts.mark_off(site.manager._oned, pool.nodes[0], pool)
-    site.finish("add_to_blocklist")
-    site.poll(1)
-    assert mark(site) == "off"
+def test_blocklisting_does_not_overwrite_an_operators_confirmation(start):
+    site = start("ceph")
+    site.watch(*CHECK, hangs=True)
+    blocklisting = hang(site, BLOCKLIST)
+    site.inject("power")
+    assert site.operate(commands.is_off, "node1") == 0
+    blocklisting.hangs = False
+    site.run(4)
+    assert site.node.mark == "off"
 
 
-@pytest.mark.parametrize("function", ["power_off", "power_on", "disconnect", "ask", "_find_addresses"])
-def test_crashed_vm_restarts_while_a_call_for_another_node_hangs(site, ceph_hosts, function):
-    hang(site, function, *(["power_off"] if function == "_find_addresses" else []))
-    site.cloud.gone[8] = "failed"
-    site.until(lambda: 8 not in site.cloud.gone)
-    assert [name for name, _call, _future in site.hanging].count(function) == 1
+@pytest.mark.parametrize(
+    "function",
+    [POWER_OFF, (node_steps, "power_on"), (Shell, "disconnect"), (witnesses, "ask"), FIND_ADDRESSES],
+    ids=lambda function: function[1],
+)
+def test_crashed_vm_restarts_while_a_call_for_another_node_hangs(site, function):
+    site.watch(*POWER_OFF, hangs=function == FIND_ADDRESSES)
+    calls = hang(site, function)
+    site.inject("crash", vm=3)
+    site.until(lambda: site.locate(3), 20)
+    assert len(calls) == 1
 
 
-def test_vm_moves_only_after_the_check_of_its_disks(site, ceph_hosts):
-    hang(site, "check")
-    site.poll(3)
-    assert (site.cloud.guests[7], mark(site), len(site.hanging)) == ((UNKNOWN, 0), "off", 1)
-    site.finish("check")
-    site.poll(1)
-    assert site.cloud.guests[7] == (RUNNING, 1)
+def test_vm_moves_only_after_the_check_of_its_disks(site):
+    checks = hang(site, CHECK)
+    site.run(20)
+    assert (site.vm.state, site.node.mark, len(checks)) == (UNKNOWN, "off", 1)
+    checks.hangs = False
+    site.until(site.has_failed_over, 12)
 
 
-def test_disks_are_checked_while_opennebula_probes_the_fenced_node(site, ceph_hosts, monkeypatch):
-    def begin_probe(number, _status):
-        site.cloud.nodes[number].probes = [INIT]
-        return number
-
-    monkeypatch.setattr(site.cloud, "_host_status", begin_probe)
-    hang(site, "check")
-    assert (site.cloud.guests[7], site.cloud.calls.count("host.status") >= 2) == ((RUNNING, 0), True)
+def test_disks_are_checked_while_opennebula_probes_the_fenced_node(site, monkeypatch):
+    monkeypatch.setattr(site.cloud, "probe", lambda _host: None)
+    hang(site, CHECK)
+    assert (site.vm.state, len(site.calls["host.status"]) >= 2) == (RUNNING, True)
 
 
-def test_moves_off_a_fenced_node_are_sent_together_in_the_order_of_priority(site, monkeypatch):
-    site.cloud.guests = dict.fromkeys((1, 2, 3, 4), (RUNNING, 0))
-    site.cloud.templates = {4: {"NEBULA_HA_PRIORITY": "5"}}
-    site.fail_node0()
-    site.until(lambda: site.cloud.guests[1] == (UNKNOWN, 0))
-    site.poll(1)
-    assert [vm for vm, (_state, node) in site.cloud.guests.items() if node] == [4]
-    sent, together = [], threading.Barrier(3, timeout=TIMEOUT_S)
-
-    def send(_self, _step, guest):
-        sent.append(guest.id)
-        together.wait()
-
-    monkeypatch.setattr(VmSteps, "_send", send)
-    monkeypatch.setattr(site, "spawn", Environment().spawn)
-    site.poll(1)
-    assert sorted(sent) == [1, 2, 3]
+def test_moves_off_a_fenced_node_are_sent_together_in_the_order_of_priority(start):
+    site = start("bmc")
+    site.cloud.vms[3].template["NEBULA_HA_PRIORITY"] = "5"
+    site.gather(2, 3)
+    sent = site.watch(VmSteps, "_send")
+    site.inject("link")
+    site.until(lambda: sent)
+    assert [guest.id for _steps, _step, guest in sent] == [3]
+    sent.hangs = True
+    site.until(lambda: len(sent) == 3)
+    assert sorted(guest.id for _steps, _step, guest in sent) == [1, 2, 3]
 
 
-def test_ping_of_a_node_that_is_down_is_not_waited_for_and_its_late_answer_counts(site):
-    site.fail_node0()
-    site.poll(1)
-    site.slow = {"ping"}
-    assert set(site.manager._monitor.observe().unresponsive) == {"node0"}
-    site.reconnect()
-    assert set(site.manager._monitor.observe().unresponsive) == {"node0"}
-    site.finish("ping")
-    assert not site.manager._monitor.observe().unresponsive
+def test_ping_of_a_node_that_is_down_is_not_waited_for_and_its_late_answer_counts(config, monkeypatch):
+    late, monitor = Future(), Monitor(config, None)
+    monkeypatch.setattr(env(), "ping", lambda addresses: frozenset(addresses) - {"node0"})
+    monkeypatch.setattr(env(), "spawn", lambda _call, wake: late)
+    for _poll in range(3):
+        assert set(monitor.observe().unresponsive) == {"node0"}
+    late.set_result(frozenset({"node0"}))
+    assert not monitor.observe().unresponsive
+
+
+def test_background_call_of_a_real_host_wakes_the_loop_when_it_ends():
+    host, released = Environment(), threading.Event()
+    call = host.spawn(lambda: released.wait(TIMEOUT_S))
+    assert not host.finished.is_set()
+    released.set()
+    assert (host.finished.wait(TIMEOUT_S), call.result()) == (True, True)
+
+
+@pytest.mark.parametrize(
+    ("off", "status", "error"),
+    [(0, bmc.IS_OFF, ""), (1, bmc.IS_OFF, ""), (0, 0, "the power is still on"), (1, 1, "no route to the BMC")],
+)
+def test_only_the_fence_agents_status_proves_a_power_off(tmp_path, off, status, error):
+    agent = tmp_path / "agent"
+    agent.write_text(f"#!/bin/sh\necho no route to the BMC >&2\ngrep -qx action=off && exit {off}\nexit {status}\n")
+    agent.chmod(0o755)
+    assert power_off(Environment().bmc({"agent": str(agent)}, lambda: True)).removeprefix(f"{agent}: ") == error
+
+
+def test_ssh_reports_a_commands_failure_and_closes_the_master_connection(tmp_path, monkeypatch):
+    (tmp_path / "ssh").write_text(f'#!/bin/sh\necho "$*" >{tmp_path}/sent\ncase "$*" in *false) exit 1 ;; esac\n')
+    (tmp_path / "ssh").chmod(0o755)
+    monkeypatch.setenv("PATH", str(tmp_path))
+    assert [ssh.succeeds("node0", command) for command in ("true", "false")] == [True, False]
+    ssh.disconnect("node0")
+    assert all(part in (tmp_path / "sent").read_text() for part in ("-O exit", " node0\n"))
 
 
 @pytest.mark.parametrize("end", ["was cancelled", "timed out"])

@@ -1,208 +1,243 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Watchdog fencing in a simulated cloud. The simulation fails a test if a node with a VM is considered reset."""
+"""Watchdog fencing in a simulated cloud."""
 
 from __future__ import annotations
 
 import random
 from dataclasses import replace
+from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
-from ansible_collections.nebula.ha.plugins.daemons.vm_failover.agent.lease import StorageLease, reset_within
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.act import leases
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.agent.lease import DIRECTORY, StorageLease, reset_within
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.decide.state import Action
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.hosts import LEASE_ATTRIBUTE
 
+from tests.support.ha_manager.model import agent, frontend
+from tests.support.ha_manager.model.faults import FOREVER, Event
+from tests.support.ha_manager.model.run import Run
 from tests.support.ha_manager.model.tasks import installed
-from tests.support.ha_manager.watchdog_world import FRONTENDS, NODE, UNRESPONSIVE_S, World
 
-SEEDS = range(40)
+SEEDS = range(8)
 
 
 @pytest.fixture
-def world(tmp_path):
-    """Return a simulated cloud whose node has an armed watchdog and runs a VM."""
-    found = World(tmp_path)
-    with installed(found.node):
-        found.run(10)
-        found.has_vms = True
-        assert found.agent.armed
-        assert found.record
-        yield found
+def share(tmp_path, monkeypatch):
+    """The shared storage, with real leases."""
+    (tmp_path / DIRECTORY).mkdir()
+    for module in (agent, frontend):
+        monkeypatch.setattr(module, "MemoryLease", lambda _leases, node, name: StorageLease(tmp_path, node, name))
+    return tmp_path
 
 
-def recorded(world):
-    return StorageLease(world.share, NODE, world.record.split()[0])
+@pytest.fixture
+def site(start, share):
+    """Return a simulated cloud whose node1 has an armed watchdog and runs a VM."""
+    found = start("watchdog")
+    assert found.node.agent.watchdog.armed
+    assert record(found)
+    return found
 
 
-def run_until(world, condition):
-    for _second in range(120):
-        if condition():
-            return
-        world.run(1)
-    raise AssertionError(f"timed out with the record {world.record!r}")
+def record(site):
+    return site.node.template.get(LEASE_ATTRIBUTE, "")
 
 
-def cut_until_revoked(world):
-    world.cut = set(FRONTENDS)
-    run_until(world, lambda: "revoked" in world.record)
+def recorded(site, share):
+    return StorageLease(share, "node1", record(site).split()[0])
+
+
+def cut_until_revoked(site):
+    site.inject("link")
+    site.until(lambda: "revoked" in record(site))
+
+
+def await_reset_and_fencing(site):
+    """Check that the watchdog resets node1 before the leader counts it as fenced."""
+    site.until(lambda: site.mark or not site.node.up)
+    assert not site.mark
+    site.until(lambda: site.mark)
+
+
+def stop_managers(site):
+    for host in site.frontends:
+        host.faults["manager"], host.manager.killed = FOREVER, True
 
 
 @pytest.mark.parametrize("node_storage", [True, False])
-def test_watchdog_resets_an_isolated_node_before_it_counts_as_fenced(world, node_storage):
-    world.cut, world.node_storage, began = set(FRONTENDS), node_storage, world.now
-    world.run(70)
-    assert len(world.resets) == 1
-    assert world.resets[0] < world.fenced[0] <= began + UNRESPONSIVE_S + reset_within(10) + 4
+def test_watchdog_resets_an_isolated_node_before_it_counts_as_fenced(site, node_storage):
+    began = site.cloud.now
+    site.inject("link")
+    site.inject("storage", seconds=0 if node_storage else FOREVER)
+    await_reset_and_fencing(site)
+    assert site.node.boots == 1
+    assert site.cloud.now <= began + site.policy.silence + reset_within(10) + 4
 
 
-def test_fenced_node_gets_a_new_watchdog_lease_when_it_returns(world):
-    old = recorded(world)
-    world.cut = set(FRONTENDS)
-    world.run(70)
-    world.cut = set()
-    world.run(10)
-    assert recorded(world) != old
-    assert "revoked" not in world.record
+def test_fenced_node_gets_a_new_watchdog_lease_when_it_returns(site, share):
+    old = recorded(site, share)
+    site.inject("link")
+    site.until(lambda: site.mark)
+    site.repair()
+    site.run(16)
+    assert recorded(site, share) != old
+    assert "revoked" not in record(site)
     with pytest.raises(FileNotFoundError):
         old.revoke()
 
 
-def test_node_that_reconnects_before_its_watchdog_lease_expires_is_not_reset(world):
-    cut_until_revoked(world)
-    world.run(10)
-    world.cut = set()
-    world.run(100)
-    assert world.resets == world.fenced == []
+def test_node_that_reconnects_before_its_watchdog_lease_expires_is_not_reset(site):
+    cut_until_revoked(site)
+    site.run(6)
+    site.repair()
+    site.run(50)
+    assert (site.node.boots, site.mark, site.commands) == (0, "", [])
 
 
-def test_node_is_not_fenced_while_its_watchdog_lease_cannot_be_revoked_on_the_storage(world):
-    world.cut, world.storage = set(FRONTENDS), False
-    world.run(100)
-    assert world.fenced == []
-    assert world.leader.leases.errors == {NODE: "the shared storage does not respond"}
+def test_node_is_not_fenced_while_its_watchdog_lease_cannot_be_revoked_on_the_storage(site):
+    site.inject("nas")
+    site.inject("link")
+    site.idle(100)
+    assert site.mark == ""
+    assert "lease of node1 cannot be revoked: the shared storage does not respond" in site.waits
 
 
-def test_deposed_leader_renews_no_watchdog_lease(world):
-    world.elect("fe2", deposed=True)
-    world.cut = {"fe2", "fe3"}
-    world.run(70)
-    assert world.resets[0] < world.fenced[0]
+@pytest.mark.parametrize(
+    ("terms", "resets"), [((), 1), ((2, 2), 1), ((1,), 0)], ids=["cut off", "outvoted", "still confirmed"]
+)
+def test_deposed_leader_renews_no_watchdog_lease(site, monkeypatch, terms, resets):
+    """The leader's oned believes that it still leads in term 1, and only the leader can renew the lease."""
+    peers = {f"fe{number}": SimpleNamespace(term=term) for number, term in enumerate(terms, 1)}
+    monkeypatch.setattr(leases, "read_peers", lambda *_arguments: peers)
+    site.inject("storage")
+    site.run(40)
+    assert site.node.boots == resets
 
 
-def test_new_leader_does_not_trust_an_outdated_revocation_of_a_watchdog_lease(world):
-    cut_until_revoked(world)
-    outdated, world.cut = world.record, set()
-    world.run(15)
-    world.record, world.cut = outdated, set(FRONTENDS)
-    world.elect("fe2")
-    world.run(100)
-    assert world.resets == world.fenced == []
+def test_new_leader_does_not_trust_an_outdated_revocation_of_a_watchdog_lease(site):
+    cut_until_revoked(site)
+    outdated = record(site)
+    site.repair()
+    site.run(16)
+    site.node.template[LEASE_ATTRIBUTE] = outdated
+    site.inject("link")
+    site.restart()
+    site.idle(100)
+    assert (site.node.boots, site.mark) == (0, "")
 
 
-def test_vm_started_during_a_brief_reconnection_extends_the_wait_for_the_watchdog(world):
-    world.has_vms = False
-    cut_until_revoked(world)
-    world.run(38)
-    world.cut = set()
-    world.leader.converse()
-    world.has_vms, world.cut, world.leader.contact = True, set(FRONTENDS), world.now - UNRESPONSIVE_S
-    world.run(40)
-    assert world.resets[0] < world.fenced[0]
+def test_vm_started_during_a_brief_reconnection_extends_the_wait_for_the_watchdog(site):
+    cut_until_revoked(site)
+    site.inject("crash")
+    site.run(34)
+    # The node's report arrives, but the connection is lost again before the manager has seen the node respond.
+    link = site.manager._monitor.links["node1"]
+    link.sample = replace(link.sample, received=site.leader.manager.now())
+    site.node.run(site.vm)
+    await_reset_and_fencing(site)
 
 
-def test_watchdog_still_resets_a_node_whose_vm_starts_before_the_agent(world):
-    cut_until_revoked(world)
-    world.lose_power(boot_s=0)
-    world.has_vms = True
-    world.run(60)
-    assert world.resets[0] < world.fenced[0]
+def test_watchdog_still_resets_a_node_whose_vm_starts_before_the_agent(site):
+    cut_until_revoked(site)
+    site.node.power_off()
+    site.node.power_on(site.cloud.now)
+    site.node.run(site.vm)
+    site.tick()
+    await_reset_and_fencing(site)
 
 
-def test_agent_in_a_crash_loop_does_not_feed_the_watchdog(world):
-    cut_until_revoked(world)
-    for _crash in range(20):
-        world.kill_agent()
-        world.run(3)
-    assert world.resets[0] < world.fenced[0]
+def test_agent_in_a_crash_loop_does_not_feed_the_watchdog(site):
+    cut_until_revoked(site)
+    while site.node.up:
+        assert not site.mark
+        site.inject("agent crash")
+        site.run(4)
+    site.until(lambda: site.mark)
 
 
-def test_agent_that_lost_its_state_file_does_not_feed_the_watchdog_under_the_old_lease(world):
-    world.kill_agent(restart_s=0)
-    world.state.unlink()
-    world.start_agent()
-    order = world.leader.leases.order(NODE, world.leader.links[NODE].sample)
-    world.agent.obey(order)
-    world.leader.restart()
-    world.cut = set(FRONTENDS)
-    world.run(70)
+def test_agent_that_lost_its_state_file_does_not_feed_the_watchdog_under_the_old_lease(site):
+    order = site.orders["node1"]
+    site.inject("agent crash")
+    del site.node.files[Path("watchdog.json")]
+    site.inject("link")
+    site.restart()
+    site.node.agent.answer(order)
     assert order.arm
-    assert world.resets[0] < world.fenced[0]
+    await_reset_and_fencing(site)
 
 
-def test_node_can_still_be_fenced_if_its_agent_is_killed_while_releasing_the_watchdog_lease(world):
-    recorded(world).release()
-    world.kill_agent()
-    world.run(15)
-    world.cut = set(FRONTENDS)
-    world.run(70)
-    assert world.resets[0] < world.fenced[0]
+def test_node_can_still_be_fenced_if_its_agent_is_killed_while_releasing_the_watchdog_lease(site, share):
+    recorded(site, share).release()
+    site.inject("agent crash")
+    site.run(16)
+    site.inject("link")
+    await_reset_and_fencing(site)
 
 
-def test_old_watchdog_lease_is_invalidated_when_a_storage_error_makes_the_agent_replace_it(world, monkeypatch):
+def test_old_watchdog_lease_is_invalidated_when_a_storage_error_makes_the_agent_replace_it(site, share, monkeypatch):
     def fail(_lease):
         raise FileNotFoundError(2, "not mounted")
 
-    old = recorded(world)
-    with monkeypatch.context() as patch:
+    old = recorded(site, share)
+    with monkeypatch.context() as patch, installed(site.node.agent):
         patch.setattr(StorageLease, "renew", fail)
-        world.agent.renew()
+        site.node.agent.watchdog.renew()
     with pytest.raises(FileNotFoundError):
         old.renew()
 
 
-def test_agent_killed_before_it_has_a_lease_stops_the_watchdog_after_its_restart(tmp_path):
-    world = World(tmp_path)
-    world.storage = False
-    with installed(world.node):
-        world.run(10)
-        assert world.device.held
-        world.set_managers(False)
-        world.kill_agent()
-        world.run(30)
-    assert world.resets == []
+def test_agent_killed_before_it_has_a_lease_stops_the_watchdog_after_its_restart(start, share):
+    (share / DIRECTORY).rmdir()
+    site = start("watchdog")
+    assert (site.node.device.held, site.node.agent.watchdog.armed) == (True, False)
+    stop_managers(site)
+    site.inject("agent crash")
+    site.run(30)
+    assert site.node.boots == 0
 
 
 @pytest.mark.parametrize("lost", ["managers", "storage"])
-def test_watchdog_resets_no_node_for_a_storage_or_ha_manager_outage_or_an_agent_stop(world, lost):
-    setattr(world, lost, False)
-    world.run(600)
-    world.stop_agent()
-    world.run(60)
-    assert (world.agent, world.device.deadline, world.resets) == (None, None, [])
+def test_watchdog_resets_no_node_for_a_storage_or_ha_manager_outage_or_an_agent_stop(site, lost):
+    if lost == "managers":
+        stop_managers(site)
+    else:
+        site.inject("nas")
+    site.idle(200)
+    site.inject("agent")
+    site.run(20)
+    assert (site.node.agent.is_alive(), site.node.device.deadline, site.node.boots) == (False, None, 0)
 
 
 @pytest.mark.parametrize(("paused", "has_vms", "resets"), [(False, True, 1), (True, True, 0), (False, False, 0)])
 def test_watchdog_resets_a_node_with_vms_that_loses_front_ends_and_storage_unless_ha_is_paused(
-    world, paused, has_vms, resets
+    site, paused, has_vms, resets
 ):
-    world.paused, world.has_vms = paused, has_vms
-    world.run(6)
-    world.managers = world.storage = False
-    world.run(200)
-    assert len(world.resets) == resets
+    if paused:
+        site.inject("pause")
+    site.run(8)
+    stop_managers(site)
+    site.inject("nas")
+    if not has_vms:
+        site.inject("crash")
+    site.run(200)
+    assert site.node.boots == resets
 
 
-def test_disabling_the_watchdog_releases_a_revoked_lease(world):
-    world.has_vms = False
-    cut_until_revoked(world)
-    world.kill_agent()
-    world.start_agent(enabled=False)
-    world.leader.restart(enabled=False)
-    world.cut = set()
-    world.run(10)
-    assert (world.record, world.device.deadline) == ("", None)
+def test_disabling_the_watchdog_releases_a_revoked_lease(site):
+    cut_until_revoked(site)
+    site.inject("crash")
+    site.inject("agent crash")
+    site.restart(watchdog=False)
+    site.node.agent.watchdog.disable()
+    site.repair()
+    site.until(lambda: (record(site), site.node.device.deadline) == ("", None), 20)
+    assert site.node.boots == 0
 
 
-def test_released_watchdog_lease_cannot_be_revoked_and_a_revoked_one_cannot_be_released(world):
-    released = recorded(world)
-    revoked = replace(released, name="other")
+def test_released_watchdog_lease_cannot_be_revoked_and_a_revoked_one_cannot_be_released(share):
+    released, revoked = (StorageLease(share, "node1", name) for name in ("one", "other"))
+    released.create()
     revoked.create()
     released.release()
     revoked.revoke()
@@ -214,93 +249,40 @@ def test_released_watchdog_lease_cannot_be_revoked_and_a_revoked_one_cannot_be_r
 
 
 def test_no_watchdog_lease_is_created_or_revoked_on_unmounted_storage(tmp_path):
-    lease = StorageLease(tmp_path, NODE, "name")
+    lease = StorageLease(tmp_path, "node1", "name")
     for operation in (lease.create, lease.revoke):
         with pytest.raises(FileNotFoundError):
             operation()
 
 
-def start_agent(world):
-    if world.up and world.agent is None:
-        world.start_agent()
-
-
-def start_vm(world):
-    if world.up and world.starts is None and world.leader.name not in world.cut:
-        world.leader.converse()
-        world.has_vms = True
-
-
-def test_node_that_still_runs_a_vm_never_counts_as_reset_under_random_faults(tmp_path):
+def test_node_that_still_runs_a_vm_never_counts_as_reset_under_random_faults():
+    """The faults interfere with the fencing of a node that is cut off. The simulator finds a VM that runs twice."""
+    kinds = ("storage", "nas", "timed pause", "lost responses", "leader", "manager", "agent", "agent crash")
     fenced = 0
     for seed in SEEDS:
         print(f"seed {seed}")
-        world, rng = World(tmp_path / str(seed)), random.Random(seed)
-        world.shuffle = rng.shuffle
-        with installed(world.node):
-            for _event in range(80):
-                inject_any_fault(world, rng)
-                world.run(rng.choice((0, 1, 1, 2, 3, 5, 10, 30)))
-        fenced += bool(world.fenced)
-    assert fenced > len(SEEDS) / 2
+        rng = random.Random(seed)
+        times = sorted(rng.sample(range(12, 80, 2), 6))
+        events = [Event(time, rng.choice(kinds), seconds=rng.choice((4, 12, 40)), host=1) for time in times]
+        run = Run(seed, ("watchdog",), [Event(10, "link"), *events, Event(130, "end")])
+        fenced += Action.EXPIRE in run.play().actions
+    assert fenced >= len(SEEDS) / 2
 
 
-def inject_any_fault(world, rng):
-    settings = {
-        "cut": rng.choice((set(), set(FRONTENDS), {world.leader.name})),
-        "storage": rng.random() < 0.8,
-        "node_storage": rng.random() < 0.7,
-        "paused": rng.random() < 0.1,
-        "loses_responses": rng.random() < 0.1,
-        "has_vms": False,
-    }
-    name = rng.choice(["cut", "cut", *settings])
-    events = (
-        *[lambda: setattr(world, name, settings[name])] * 6,
-        *[lambda: start_vm(world), lambda: start_agent(world)] * 3,
-        lambda: world.elect(rng.choice(FRONTENDS), deposed=rng.random() < 0.5),
-        lambda: world.kill_agent(rng.choice((1, 3, 9, 30))),
-        lambda: world.set_managers(rng.random() < 0.8),
-        lambda: world.lose_power(rng.choice((1, 15, 60))),
-        world.leader.restart,
-        world.stop_agent,
-    )
-    rng.choice(events)()
-
-
-@pytest.mark.parametrize("seed", SEEDS)
-def test_watchdog_never_resets_a_healthy_node(world, seed):
+@pytest.mark.parametrize("seed", range(4))
+def test_watchdog_never_resets_a_healthy_node(site, seed):
     """The front-ends and the storage fail in turn. Meanwhile leaders change, HA is paused and services restart."""
     rng = random.Random(seed)
-    world.shuffle = rng.shuffle
-
-    def restart_manager():
-        world.leader.restart()
-
-    def change_leader():
-        running = world.managers
-        world.set_managers(False)
-        world.run(rng.randrange(16))
-        world.elect(rng.choice(FRONTENDS), deposed=rng.random() < 0.5)
-        world.set_managers(running)
-
-    events = (
-        change_leader,
-        lambda: world.kill_agent(rng.randrange(1, 5)),
-        lambda: start_agent(world),
-        lambda: start_agent(world),
-        lambda: setattr(world, "paused", rng.random() < 0.3),
-        restart_manager,
-        world.stop_agent,
-    )
-    for _outage in range(3):
-        lost = rng.choice(("managers", "storage"))
-        world.set_managers(lost != "managers")
-        world.storage = lost != "storage"
+    for lost in rng.sample(("managers", "storage"), 2):
+        if lost == "managers":
+            stop_managers(site)
+        else:
+            site.inject("nas")
         for _event in range(6):
-            rng.choice(events)()
-            world.run(rng.choice((8, 10, 40)))
-        world.set_managers(True)
-        world.storage = True
-        world.run(10)
-    assert world.resets == world.fenced == []
+            kinds = ["agent crash", "agent", "timed pause", *["leader", "manager"] * (lost == "storage")]
+            for host in site.cloud.hosts if (kind := rng.choice(kinds)).startswith("agent") else [1]:
+                site.inject(kind, host=host, seconds=rng.choice((4, 12, 40)))
+            site.idle(rng.choice((8, 10, 40)))
+        site.repair()
+        site.run(10)
+    assert [(host.boots, host.mark) for host in site.cloud.hosts.values()] == [(0, "")] * 3

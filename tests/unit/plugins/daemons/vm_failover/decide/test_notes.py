@@ -8,9 +8,9 @@ from dataclasses import replace
 import pytest
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.decide.desired import DESIRED_ATTRIBUTE, should_run
 
-from tests.support.ha_manager import simulated_site
-from tests.support.ha_manager.simulated_site import BACKUP, MANAGER, POWEROFF, RUNNING, SHUTDOWN_POWEROFF
+from tests.support.ha_manager.model.cloud import MANAGER, OFF, ONEADMIN
 from tests.support.ha_manager.states import (
+    BACKUP,
     MIGRATE,
     MONITOR,
     POWEROFF_HARD,
@@ -23,7 +23,6 @@ from tests.support.ha_manager.states import (
     why_down,
 )
 
-site = simulated_site.site
 BACKED_UP, COPY, FAILED_START = record(BACKUP, USER), record(POWEROFF_HARD), record(RESUME, USER)
 
 
@@ -56,60 +55,60 @@ def test_vm_whose_restart_waits_for_its_backup_is_reported_as_down():
 
 
 def test_new_leader_restarts_a_crashed_vm_that_was_backed_up_meanwhile(site):
-    site.mounted, site.cloud.gone[7] = {"node0": None, "node1": None}, "failed"
-    site.poll(3)
-    site.cloud.back_up(7)
+    site.inject("nas")
+    site.inject("crash")
+    site.until(lambda: site.vm.state == OFF)
+    site.run(4)
+    site.inject("backup")
     site.restart()
-    site.mounted = {}
-    site.poll(4)
-    assert site.cloud.commands == [("poweroff-hard", 7, MANAGER), ("resume", 7, MANAGER)]
-    assert (site.cloud.guests[7], site.cloud.templates) == ((RUNNING, 0), {7: {DESIRED_ATTRIBUTE: ""}})
+    site.repair()
+    site.until(lambda: site.locate() and site.vm.template[DESIRED_ATTRIBUTE] == "", 40)
+    assert site.commands == [("poweroff-hard", 1, MANAGER), ("resume", 1, MANAGER)]
 
 
-def fail_stop(site, operation="CANCEL"):
-    site.cloud.templates.setdefault(7, {})["ERROR"] = f"Mon Jan  5 10:00:00 2026: {operation}: ssh: No route to host"
+def fail_stop(site, operation):
+    """Have the owner's stop fail so fast that the manager sees only the error."""
+    site.inject("poweroff")
+    site.cloud.fail(site.vm)
+    site.vm.template["ERROR"] = f"Mon Jan  5 10:00:00 2026: {operation}: ssh: No route to host"
 
 
 @pytest.mark.parametrize(("operation", "new_leader"), [("CANCEL", True), ("SHUTDOWN", False), ("SAVE", False)])
-def test_vm_whose_stop_failed_on_a_dead_node_is_moved_and_stays_off(site, monkeypatch, operation, new_leader):
-    power_off = site.cloud.power_off
+def test_vm_whose_stop_failed_on_a_dead_node_is_moved_and_stays_off(site, operation, new_leader):
+    def power_off(function, *arguments):
+        assert not (site.config.fenced_nodes / "node1").exists()
+        return function(*arguments)
 
-    def hang(number, *entry):
-        assert not (site.config.fenced_nodes / "node0").exists()
-        power_off(number, *entry)
-        site.cloud.guests[number] = SHUTDOWN_POWEROFF, 0
-
-    monkeypatch.setattr(site.cloud, "power_off", hang)
-    site.poll(1)
-    site.fail_node0()
+    site.inject("power")
     fail_stop(site, operation)
-    site.poll(1)
+    site.wrap(site.cloud, "poweroff", power_off)
+    site.run(6)
     if new_leader:
         site.restart()
-    site.until(lambda: site.bmc_log[-1:] == ["on"])
-    assert site.cloud.commands == [("poweroff-hard", 7, 0), ("success", 7, 0), ("migrate", 7, 0)]
-    assert site.cloud.guests[7] == (POWEROFF, 1)
+    site.until(lambda: site.bmc_log[-1:] == ["on"] and site.vm.state == OFF)
+    assert site.commands == [(command, 1, ONEADMIN) for command in ("poweroff-hard", "succeed", "migrate")]
+    assert site.vm.last.node == 2
 
 
-@pytest.mark.parametrize("dead_for", [0, 1])
+@pytest.mark.parametrize("dead_for", [0, 6])
 def test_vm_that_kept_running_after_a_failed_stop_still_fails_over_later(site, dead_for):
-    site.poll(1)
-    site.fail_node0()
+    site.inject("link", seconds=dead_for)
     fail_stop(site, "SHUTDOWN")
-    site.poll(dead_for)
-    site.reconnect()
-    site.poll(7)
-    site.fail_node0()
-    site.until(lambda: site.cloud.guests[7] == (RUNNING, 1))
+    site.idle(80)
+    site.inject("link")
+    site.until(site.has_failed_over)
 
 
-def test_failed_poweroff_by_the_ha_manager_is_not_mistaken_for_a_stop_by_the_user(site, monkeypatch):
-    monkeypatch.setattr(site.cloud, "power_off", lambda *_arguments: fail_stop(site))
-    site.cloud.gone[7] = "failed"
-    site.poll(2)
-    assert site.cloud.commands[0] == ("poweroff-hard", 7, MANAGER)
-    site.fail_node0()
-    site.until(lambda: site.cloud.guests[7] == (RUNNING, 1))
+def test_failed_poweroff_by_the_ha_manager_is_not_mistaken_for_a_stop_by_the_user(site):
+    def fail_at_once(power_off, vm, *arguments):
+        return power_off(vm, *arguments) and site.cloud.fail(vm)
+
+    site.wrap(site.cloud, "poweroff", fail_at_once)
+    site.inject("crash")
+    site.until(lambda: site.commands)
+    assert site.commands[0] == ("poweroff-hard", 1, MANAGER)
+    site.inject("link")
+    site.until(site.has_failed_over)
 
 
 @pytest.mark.parametrize(("stopped", "due"), [([], True), ([1], False)])

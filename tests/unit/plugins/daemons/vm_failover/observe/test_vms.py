@@ -7,8 +7,9 @@ from unittest.mock import Mock
 
 import pytest
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.observe.vms import VmCache
+from ansible_collections.nebula.ha.plugins.module_utils._placement.vm_pool import HISTORY_LENGTH
 
-from tests.support.ha_manager.simulated_site import BACKUP, MONITOR
+from tests.support.ha_manager.states import BACKUP, MONITOR
 
 RECORD = "<HISTORY><SEQ>{0}</SEQ><HID>{0}</HID><DS_ID>10{0}</DS_ID><TM_MAD>shared</TM_MAD></HISTORY>"
 VM = "<VM><ID>1</ID><STATE>3</STATE><LCM_STATE>8</LCM_STATE><HISTORY_RECORDS>{}</HISTORY_RECORDS></VM>"
@@ -52,3 +53,15 @@ def test_history_record_of_a_backup_does_not_count_as_a_new_start(records, resta
         cache.read_pool()
     cache.update([1])
     assert (cache.entries[1].started > before) is restarted
+
+
+def test_cache_does_not_grow_with_the_backups_of_a_vm_and_still_knows_its_start() -> None:
+    record = "<HISTORY><SEQ>{}</SEQ><HID>0</HID><ACTION>{}</ACTION></HISTORY>"
+    history, starts = "", []
+    cache = VmCache(Mock(call=lambda *_arguments: VM.format(history + record.format(len(starts), 0))))
+    for seq in range(2 * HISTORY_LENGTH):
+        cache.update([1])
+        starts.append(cache.entries[1].started)
+        history += record.format(seq, BACKUP)
+    assert len(cache.entries[1].records) == HISTORY_LENGTH
+    assert set(starts[:HISTORY_LENGTH]) == {starts[0]}
