@@ -45,16 +45,6 @@ def hang(site, function):
     return calls
 
 
-def hang_release(site):
-    """Let node1 fail and return, and run until the destruction of its stale VMs hangs."""
-    destroying = site.watch(Shell, "destroy_vms", hangs=True)
-    site.inject("link")
-    site.until(site.has_failed_over)
-    site.repair()
-    site.until(lambda: destroying)
-    return destroying
-
-
 def test_dead_bmc_delays_the_blocklisting_by_three_seconds(site):
     blocklisting, off = site.watch(*BLOCKLIST), hang(site, POWER_OFF)
     site.until(site.has_failed_over)
@@ -125,14 +115,18 @@ def test_new_leader_repeats_the_power_off_of_a_blocklisted_node_if_it_is_confirm
 
 
 def test_former_leader_does_not_continue_a_release(start):
+    def fail_afterwards(destroy, *arguments):
+        destroyed = destroy(*arguments)
+        site.leader.leads = "3"
+        site.inject("link")
+        return destroyed
+
     site = start("ceph")
-    destroying = hang_release(site)
-    site.leader.leads = "3"
-    site.inject("link")
-    site.tick()
-    destroying.hangs = False
+    site.wrap(Shell, "destroy_vms", fail_afterwards)
+    site.inject("link", seconds=30)
+    site.until(lambda: not site.node.domains)
     site.run(12)
-    assert (site.node.mark, site.node.blocklisted) == ("shut-out", True)
+    assert (site.node.mark, "Ceph admits" in site.log) == ("shut-out", False)
 
 
 def test_hanging_blocklisting_delays_no_failover_by_bmc_and_is_undone_after_it_has_ended(site):
@@ -172,7 +166,7 @@ def test_blocklisting_that_is_still_being_prepared_is_cancelled(start, change):
 def test_node_that_fails_again_during_its_release_is_fenced_without_the_boot_timeout(start):
     site = start("ceph")
     unblocking = site.watch(Ceph, "remove_from_blocklist", hangs=True)
-    hang_release(site).hangs = False
+    site.inject("link", seconds=30)
     site.until(lambda: unblocking)
     site.inject("link")
     site.run(6)
