@@ -152,7 +152,7 @@ class World:
             host.cut_from = host.cut_from if "route" in host.faults else None
             if not had_power:
                 host.power_on(now + BOOT_S)
-        for vm in sorted(host.domains)[:1] if host.reboots_at else ():
+        for vm in sorted(host.domains)[:1] if host.reboots_at and "hang" not in host.faults else ():
             host.end(vm, "stopped")
         # A watchdog rightly resets a host that has lost both its storage and the leader.
         kept = host.storage_changed if host.has_storage else now, host.last_unled
