@@ -42,6 +42,8 @@ _UPLOAD = re.compile(r"[0-9a-f]{32}\.user-([0-9]+)")
 _TEMPLATE_APPS = {"VMTEMPLATE": "2", "SERVICE_TEMPLATE": "3"}
 # What clients append to an app's template when they export it, and what would make oned take other data than the app's.
 _EXPORT, _ORIGINS = ' NAME="a"\nFROM_APP="0"\n', ("FROM_APP", "FROM_BACKUP_DS", "SOURCE")
+# FireEdge sends "undefined" if the form's field for an app's template stays empty. That sets no attribute.
+_EMPTY_FIELD = "dW5kZWZpbmVk"
 
 
 async def check(call: Call, write: Write, lookups: Lookups) -> None:
@@ -121,7 +123,7 @@ async def _check_upload(write: Write, lookups: Lookups) -> None:
 
 async def _check_app(write: Write, lookups: Lookups) -> None:
     """Keep a user from choosing the file of the image that an administrator makes of an app."""
-    texts = [one.text or "" for one in templates.select(write.template, "APPTEMPLATE64")]
+    texts = {one.text or "" for one in templates.select(write.template, "APPTEMPLATE64")} - {_EMPTY_FIELD}
     if all(map(_leaves_origin, texts)) or await lookups.is_administrator():
         return
     if write.target is None:
@@ -137,10 +139,15 @@ def _leaves_origin(encoded: str) -> bool:
     """Return whether an exported image gets its data from the app that the client names."""
     try:
         text = base64.b64decode("".join(encoded.split()), validate=True).decode(errors="replace")
-        image, faulty_line = templates.read_checked(text + _EXPORT)
+        # XML-RPC turns a carriage return into a line feed, which ends a comment. gRPC keeps it.
+        readings = [templates.read_checked(one + _EXPORT) for one in {text, re.sub(r"\r\n?", "\n", text)}]
     except (ValueError, Refusal):
         return False
-    return faulty_line is None and list(templates.select(image, *_ORIGINS)) == [image[-1]]
+    # oned stops at a NUL, and so would miss the client's FROM_APP.
+    return "\0" not in text and all(
+        faulty_line is None and list(templates.select(image, *_ORIGINS)) == [image[-1]]
+        for image, faulty_line in readings
+    )
 
 
 async def _check_instance(call: Call, write: Write, lookups: Lookups) -> None:

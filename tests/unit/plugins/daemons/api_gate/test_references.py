@@ -160,7 +160,17 @@ def list_app_writes(oned, text, kind="IMAGE", stored_kind=1):
     ]
 
 
-@pytest.mark.parametrize("text", ["source=/marker", "FROM_APP=x\nPATH=/marker", "FROM_BACKUP_DS=1", 'PATH=/marker A="'])
+@pytest.mark.parametrize(
+    "text",
+    [
+        "source=/marker",
+        "FROM_APP=x\nPATH=/marker",
+        "FROM_BACKUP_DS=1",
+        'PATH=/marker A="',
+        "# comment\rSOURCE=/marker\n",
+        "PATH=/marker\n\0",
+    ],
+)
 def test_users_app_cannot_choose_the_file_of_an_exported_image(oned, text):
     for call in list_app_writes(oned, text):
         oned.refuses("APPTEMPLATE64 must be a valid template without", *call)
@@ -172,6 +182,7 @@ def test_users_app_cannot_choose_the_file_of_an_exported_image(oned, text):
     "app",
     [
         ("",),
+        ('# comment\r\nTYPE=OS\r\nDESCRIPTION="a\r\nb"\r\n',),
         ('TYPE=OS\nDEV_PREFIX="vd"\nDESCRIPTION="SOURCE=é" # comment',),
         ("SOURCE=git DISK=[APP=a]", "VMTEMPLATE", 2),
         ('{"name": "a", "roles": []}', "service_template", 3),
@@ -181,6 +192,13 @@ def test_user_publishes_ordinary_apps(oned, app):
     for call in list_app_writes(oned, *app):
         oned.call(*call)
     assert len(oned.forwarded) == 2
+
+
+def test_user_publishes_an_app_without_a_template_in_the_web_interface(oned):
+    oned.put("market", SHARED, owner=0)
+    fields = "".join(f"<{name}>dW5kZWZpbmVk</{name}>" for name in ("APPTEMPLATE64", "VMTEMPLATE64"))
+    oned.call("marketapp.allocate", f"<ROOT><ORIGIN_ID>{SHARED}</ORIGIN_ID><NAME>a</NAME>{fields}</ROOT>", SHARED)
+    assert len(oned.forwarded) == 1
 
 
 def test_new_rule_names_only_an_open_network(oned):
