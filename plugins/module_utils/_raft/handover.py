@@ -116,7 +116,9 @@ class HandoverRule:
             self._exits.count(now)
         self._restarted, self._gone = self._restarted and bool(fault), own.gone
         hangs = now - max(self._not_due, progressed) >= FAULT_S
-        if raft and raft.state is ServerState.FOLLOWER and TIMED_OUT in fault and self._exits.is_waiting(now):
+        # Without another leader, this server may have been elected since its last response.
+        follows = led and raft is not None and raft.state is ServerState.FOLLOWER
+        if follows and TIMED_OUT in fault and self._exits.is_waiting(now):
             kills = False
         elif not leads:
             # A follower must restart before its database accepts a later record than one that it has refused.

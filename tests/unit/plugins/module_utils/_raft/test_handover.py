@@ -144,6 +144,12 @@ def test_recent_exit_delays_neither_a_kill_that_protects_data_nor_a_handover(hos
     assert server.run(60, host, own, peer=peer) == [after]
 
 
+def test_recent_exit_does_not_spare_a_leader_that_hangs_before_it_reports_its_election():
+    server = Server()
+    assert server.run(5, failure=GONE) + server.run(20, WELL, FOLLOWER) == []
+    assert server.run(60, HUNG, FOLLOWER, TIMEOUT, peer=FOLLOWER) == [10]
+
+
 @pytest.mark.parametrize(
     ("fault", "slow"),
     [
