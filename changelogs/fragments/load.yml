@@ -5,7 +5,7 @@ minor_changes:
     so that they keep time on a busy host. ``site`` applies it without a restart.
 bugfixes:
   - frontend - a slow start of oned is no longer ended after five minutes while it progresses, and causes no election.
-  - api_gate - systemd no longer kills a gate that is merely slow.
+  - api_gate, health_agent, leader_services - systemd no longer kills a program that is merely slow.
   - vm_failover - one slow response of Ceph no longer makes the node agent use a costlier check for a minute.
   - >-
     cli - ``nebula-ha status`` no longer reports "no service" because its own poll of a working zone timed out. On a busy

@@ -24,7 +24,7 @@ __restart_policy_weights:
   # These must respond within a timeout, or others wait for them. Their weights are equal, so that oned's drivers cannot starve Ceph.
   1000:
     cloud: [dbus, ssh, systemd-journald]
-    frontends: [mariadb, opennebula, opennebula-ssh-agent, nebula-api-gate, nebula-vm-failover]
+    frontends: [mariadb, opennebula, opennebula-ssh-agent, nebula-api-gate, nebula-vm-failover, nebula-leader-services]
     one_web_hosts: [nebula-loopback]
     caches: [memcached]
     balancers: [haproxy]

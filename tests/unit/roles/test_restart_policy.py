@@ -65,3 +65,14 @@ def test_each_unit_that_has_a_priority_also_has_a_weight() -> None:
     units = {path.name.partition(".")[0]: path.read_text() for path in ROLES.glob("*/templates/nebula-*.service.j2")}
     assert {name for name, text in units.items() if "\nNice=-" in text and "\nCPUWeight=" not in text} <= weighted
     assert {name for name in weighted if name.startswith("nebula-")} <= set(units)
+
+
+def test_units_have_five_minutes_to_start() -> None:
+    """The exceptions are repeated by a timer, or delay the start of other units."""
+    limits = {
+        path.name.partition(".")[0]: int(limit[1])
+        for path in ROLES.glob("*/templates/nebula-*.service.j2")
+        if (limit := re.search(r"\nTimeoutStartSec=(\d+)\n", path.read_text()))
+    }
+    short = {name for name, seconds in limits.items() if seconds < 300}
+    assert short == {"nebula-acme", "nebula-clock-wait", "nebula-oned-start"}
