@@ -68,7 +68,7 @@ def test_each_unit_that_has_a_priority_also_has_a_weight() -> None:
 
 
 def test_units_have_five_minutes_to_start() -> None:
-    """The exceptions are repeated by a timer, or delay the start of other units."""
+    """The exceptions delay the start of keepalived, of the services that need the clock, or of oned."""
     limits = {
         path.name.partition(".")[0]: int(limit[1])
         for path in ROLES.glob("*/templates/nebula-*.service.j2")
