@@ -19,7 +19,7 @@ from tests.support.ha_manager.model.faults import FOREVER, Event
 from tests.support.ha_manager.model.run import Run
 from tests.support.ha_manager.model.tasks import installed
 
-SEEDS = range(8)
+SEEDS = range(40)
 
 
 @pytest.fixture
@@ -269,7 +269,7 @@ def test_node_that_still_runs_a_vm_never_counts_as_reset_under_random_faults():
     assert fenced >= len(SEEDS) / 2
 
 
-@pytest.mark.parametrize("seed", range(4))
+@pytest.mark.parametrize("seed", SEEDS)
 def test_watchdog_never_resets_a_healthy_node(site, seed):
     """The front-ends and the storage fail in turn. Meanwhile leaders change, HA is paused and services restart."""
     rng = random.Random(seed)
