@@ -8,3 +8,6 @@ bugfixes:
   - vm_failover - A node that dies after its agent has given up a revoked watchdog lease is reported for manual fencing.
   - vm_failover - A VM whose migration was recorded but never began can fail over. OpenNebula rejected each move.
   - vm_failover - A terminated VM that still runs on another node is also destroyed while its recorded node is down.
+  - vm_failover - A new leader waits up to 5 s for the nodes' first reports. It could reopen a node that was shutting down.
+  - vm_failover - A moved VM that fails to start is not retried before Ceph has said whether it is full.
+  - vm_failover - An undeployed VM whose node dies while it boots again fails over.

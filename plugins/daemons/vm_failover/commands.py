@@ -127,9 +127,7 @@ def finish_networks(config: Config, oned: Client, numbers: Sequence[int]) -> int
     """Apply the network of VMs where they run, and remove it from the other nodes that list them as unfinished."""
     leader.follow(config, oned)
     errors = [error for number in numbers for error in _finish_network(oned, number)]
-    for error in errors:
-        print(error, file=sys.stderr)
-    return 1 if errors else 0
+    return max(map(_fail, errors), default=0)
 
 
 def _finish_network(oned: Client, vm: int) -> list[str]:

@@ -34,7 +34,7 @@ from .decide.fencing import manual_fencing_hint, suspects
 from .decide.head_start import HeadStarts
 from .decide.holds import ZONE
 from .decide.notes import plan_notes
-from .decide.operations import is_stalled
+from .decide.operations import list_stalled
 from .decide.records import correct_allocations
 from .decide.rules import decide
 from .decide.state import BLOCKLISTED, OFF, Action, ClusterState, Decision, Step, locate_vms
@@ -44,7 +44,7 @@ from .env import env
 from .fenced_nodes import FencedNodes
 from .observe import leader
 from .observe.agents import Agents
-from .observe.monitor import Monitor, Observation, Sample
+from .observe.monitor import REPORT_S, Monitor, Observation, Sample
 from .observe.observer import Observer
 from .observe.orphans import OrphanFinder
 from .observe.space import SpaceCheck
@@ -103,6 +103,7 @@ class HaManager:
         self._networks.close()
         self._networks = NetworkSteps(self._oned, self._config.policy)
         self._monitor.deactivate()
+        self._reports_due = env().now() + REPORT_S
         self._suspects: list[Node] = []
         self._witnesses = Witnesses(self._config)
         self._space = SpaceCheck(self._config.ceph)
@@ -161,6 +162,9 @@ class HaManager:
         try:
             self._nodes.advance()
             seen = self._monitor.observe(bool(self._suspects))
+            # Before a node's first report, the rules would overlook its shutdown and its copies of VMs.
+            if env().now() < self._reports_due and set(self._config.addresses) - {*seen.reports, *seen.unresponsive}:
+                return
             # An oned that is about to be killed for its bad link would leave a migration unfinished.
             own = seen.reports.get(self._config.name)
             if not (own and ZONE in own.relief) and self._is_due(seen):
@@ -200,7 +204,7 @@ class HaManager:
             state = self._observer.read(seen)
         self._announce(acts=not self._config.policy.reports and not state.paused)
         state = self._space.update(self._orphans.update(state))
-        stalls.write(self._config.stalls, (guest for guest in state.guests if is_stalled(guest, state)))
+        stalls.write(self._config.stalls, list_stalled(state))
         stops = self._stops.update(state, pause.is_shutdown(self._observer.pause))
         locks.restore_all(self._oned, self._observer.pool)
         if pause.has_ended(self._observer.pause):

@@ -207,7 +207,7 @@ STATES = {
         (44, "PROLOG_MIGRATE_POWEROFF_FAILURE", _MOVE_FAILED),
         (45, "PROLOG_MIGRATE_SUSPEND", _COLD_MOVE),
         (46, "PROLOG_MIGRATE_SUSPEND_FAILURE", _MOVE_FAILED),
-        (47, "BOOT_UNDEPLOY_FAILURE", replace(_BOOT_FAILED, fenced=_NONE)),
+        (47, "BOOT_UNDEPLOY_FAILURE", _BOOT_FAILED),
         (48, "BOOT_STOPPED_FAILURE", replace(_RESTORE_FAILED, fenced=_NONE, gone=Recovery.RETRY_OR_MANUAL)),
         (49, "PROLOG_RESUME_FAILURE", replace(_PROLOG_FAILED, fenced=_NONE, moves_files=True)),
         (50, "PROLOG_UNDEPLOY_FAILURE", replace(_PROLOG_FAILED, fenced=_NONE, moves_files=True)),

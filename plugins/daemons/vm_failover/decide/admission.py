@@ -12,17 +12,15 @@ from .faults import accepts_vms, describe_fault
 from .state import ClusterState, Policy
 
 
-def _is_out_of_service(node: Node, state: ClusterState) -> bool:
-    report = state.reports.get(node.name)
-    return state.is_down(node) or bool(report and report.shutting_down) or bool(describe_fault(node, state))
-
-
 def select_to_close(state: ClusterState, policy: Policy) -> list[Node]:
     """Return the nodes that must get no new VM."""
-    return [] if policy.reports or state.paused else [one for one in state.nodes if _is_out_of_service(one, state)]
+    if policy.reports or state.paused:
+        return []
+    stopping = {name for name, report in state.reports.items() if report.shutting_down}
+    return [node for node in state.nodes if state.is_down(node) or node.name in stopping or describe_fault(node, state)]
 
 
 def select_to_open(state: ClusterState, closed: Collection[str]) -> list[Node]:
     """Return the closed nodes that work again. They are opened in every mode, and during a pause."""
     nodes = (node for node in state.nodes if node.name in closed)
-    return [node for node in nodes if accepts_vms(node, state) and not _is_out_of_service(node, state)]
+    return [node for node in nodes if accepts_vms(node, state) and not describe_fault(node, state)]

@@ -34,7 +34,7 @@ ACTIONS = {
     Recovery.RECREATE: (Action.RECREATE, "Rescheduling after"),
     Recovery.DESTROY: (Action.DESTROY, "Destroying QEMU after"),
 }
-PROLOG, SHUTDOWN, SHUTDOWN_UNDEPLOY, PROLOG_FAILURE = 1, 12, 29, 39
+PROLOG, SHUTDOWN, SHUTDOWN_UNDEPLOY, BOOT_UNDEPLOY, PROLOG_FAILURE, BOOT_UNDEPLOY_FAILURE = 1, 12, 29, 32, 39, 47
 SHUTDOWNS = (SHUTDOWN, SHUTDOWN_POWEROFF, SHUTDOWN_UNDEPLOY)
 # The boots without a checkpoint to load. They end soon after QEMU has started, and a shutdown soon after it has ended.
 BOOTS = (2, 19, 20, 32)
@@ -77,6 +77,12 @@ def is_stalled(guest: Guest, state: ClusterState) -> bool:
     waited = state.unchanged.get(guest.id, 0.0)
     unstopped = guest.state in SHUTDOWNS and waited >= UNSTOPPED_S and not is_claimed(guest, state)
     return guest.id in state.orphaned or unstopped or (done and waited >= OVERDUE_S)
+
+
+def list_stalled(state: ClusterState) -> list[Guest]:
+    """Return the stalled VMs for `status`, which cannot tell an inherited boot without a QEMU from a new one."""
+    boots = {one.id for one in state.guests if one.state in BOOTS and one.id not in state.running} & state.inherited
+    return [guest for guest in state.guests if guest.id in boots or is_stalled(guest, state)]
 
 
 def find_remedy(guest: Guest, state: ClusterState, name: object = None) -> str:
@@ -160,16 +166,17 @@ def _build_step(recovery: Recovery, guest: Guest, state: ClusterState) -> Step |
 def _can_start_elsewhere(guest: Guest, state: ClusterState, policy: Policy) -> bool:
     """Return whether a VM's start may be given up for one on another node."""
     # A prolog that has not ended leaves nothing to move.
-    on_share = guest.datastore in state.shared
-    portable = guest.state in (PROLOG, PROLOG_FAILURE) or (guest.state in (BOOT, BOOT_FAILURE) and on_share)
+    boots = guest.state in (BOOT, BOOT_FAILURE)
+    if guest.state in (BOOT_UNDEPLOY, BOOT_UNDEPLOY_FAILURE):
+        # An undeployment may have missed the VM's QEMU.
+        boots = all(state.nodes_by_name[name].id != guest.before for name in state.unaccounted)
+    portable = guest.state in (PROLOG, PROLOG_FAILURE) or (boots and guest.datastore in state.shared)
     return portable and retries.has_attempts(guest, state, policy) and not find_copy(guest, state)
 
 
 def end_after_fencing(guest: Guest, state: ClusterState, policy: Policy) -> Step | None:
     """Return the step that ends a VM's operation if the node on which that takes place is fenced."""
     row, recovery = guest.lcm, guest.lcm.fenced
-    if guest.vm_state != ACTIVE:
-        return None
     # A blocklisted node may still be working on disks outside Ceph.
     writes = state.marks.get(find_site(guest, state).name) == BLOCKLISTED and state.has_disks_outside_ceph(guest)
     if row.kind in (Kind.HOT, Kind.COLD) and not row.moves_files:
@@ -202,9 +209,8 @@ def _is_ready(step: Step, guest: Guest, state: ClusterState) -> bool:
         report = state.reports[site.name]
         closed = report.shutting_down or report.disk_failed or state.is_revoked(site)
         starts = kind is Kind.START_FAILED and not state.runs_at_home(guest)
-        if closed or storage_uptime(guest, site, state) < 0 or (starts and site.name in state.disabled):
-            return False
-        if starts and state.lacks_space(guest):
+        barred = site.name in state.disabled or state.lacks_space(guest) is not False
+        if closed or storage_uptime(guest, site, state) < 0 or (starts and barred):
             return False
     copies = set(state.running.get(guest.id, ())) - {site.name}
     return not copies and (state.runs_at_home(guest) or not find_copy(guest, state))

@@ -49,8 +49,8 @@ def record_stop(guest: Guest, node: Node, state: ClusterState, policy: Policy) -
 
 def retry_restart(guest: Guest, node: Node, state: ClusterState) -> Decision:
     """Repeat a start or move of the manager that has failed."""
-    if state.lacks_space(guest):
-        return report_down(guest, NO_SPACE)
+    if state.lacks_space(guest) is not False:
+        return report_down(guest, NO_SPACE if state.ceph_full else RESTARTING)
     if min(state.clock - guest.since, storage_uptime(guest, node, state)) < START_TIMEOUT_S:
         step = Step(Action.RETRY, node, guest, message=f"{guest} failed to start: retrying")
         return perform(step) + report_down(guest, f"fails to start on {node.name}, where its disks may still be locked")

@@ -182,8 +182,8 @@ class ClusterState:
     ceph: bool = False
     # Whether the shared storage is a CephFS of the same cluster, which blocklisting therefore protects too.
     cephfs: bool = False
-    # Whether one of the cloud's pools in Ceph is known to accept no writes.
-    ceph_full: bool = False
+    # Whether one of the cloud's pools in Ceph is known to accept no writes. None until Ceph has answered.
+    ceph_full: bool | None = False
     # Unix time.
     clock: float = 0.0
     # Why VMs must not restart although they are down, by VM ID: another client may write to their disks.
@@ -290,9 +290,9 @@ class ClusterState:
         """Return whether a VM may have disks that it loses when its node is blocklisted."""
         return bool(guest.images) or (self.cephfs and guest.has_other_disks and guest.datastore in self.shared)
 
-    def lacks_space(self, guest: Guest) -> bool:
-        """Return whether a VM cannot start on any node, because Ceph is full."""
-        return self.ceph_full and (self.cephfs or bool(guest.images))
+    def lacks_space(self, guest: Guest) -> bool | None:
+        """Return whether a VM cannot start on any node, because Ceph is full; None until that is known."""
+        return (self.cephfs or bool(guest.images)) and self.ceph_full
 
     def is_revoked(self, node: Node) -> bool:
         """Return whether a node's watchdog lease is revoked."""

@@ -36,13 +36,12 @@ class StopTracker:
 
     def update(self, state: ClusterState, cloud_stops: bool = False) -> frozenset[int]:
         """Return the VMs that a user has tried to stop. During a shutdown of the cloud, errors are the manager's."""
-        guests = [guest for guest in state.guests if guest.history]
         self._claimed = {vm: when for vm, when in self._claimed.items() if state.clock - when < OWN_ERROR_S}
-        for guest in guests:
+        for guest in state.guests:
             if cloud_stops or (_is_stopping(guest) and guest.history[-1].user == state.account):
                 self.note_claim(guest.id, state.clock)
-        self._stops = {guest.id: guest.history[-1].seq for guest in guests if self._is_stopped(guest, state)}
-        self._seen = {guest.id: (guest.history[-1].seq, read_error(guest)) for guest in guests}
+        self._stops = {guest.id: guest.history[-1].seq for guest in state.guests if self._is_stopped(guest, state)}
+        self._seen = {guest.id: (guest.history[-1].seq, read_error(guest)) for guest in state.guests}
         return frozenset(self._stops)
 
     def _is_stopped(self, guest: Guest, state: ClusterState) -> bool:

@@ -24,17 +24,17 @@ class SpaceCheck:
         self._ceph = ceph
         self._call: Future[bool] | None = None
         self._asked = float("-inf")
-        self._is_full = False
+        self._is_full: bool | None = None
 
     def update(self, state: ClusterState) -> ClusterState:
         """Return the state with Ceph's latest answer."""
         # OpenNebula returns a VM to POWEROFF if it fails to resume.
         waiting = (one.has_failed or (one.vm_state == POWEROFF and should_run(one, state)) for one in state.guests)
         if self._ceph is None or not any(waiting):
-            self._call, self._is_full = None, False
+            self._call, self._is_full = None, None
             return state
-        if self._call is None and env().now() - self._asked >= RECHECK_S:
+        if self._call is None and (self._is_full is None or env().now() - self._asked >= RECHECK_S):
             self._call, self._asked = env().spawn(self._ceph.is_full), env().now()
-        if self._call is not None and self._call.done():
+        elif self._call is not None and self._call.done():
             self._is_full, self._call = self._call.result(), None
         return replace(state, ceph_full=self._is_full)

@@ -159,7 +159,7 @@ class Vm:
 
     @property
     def last_stop(self) -> HistoryRecord | None:
-        is_off = LONG.get(self.state, self.state) in (OFF, PENDING, UNDEPLOYED, BOOT_UNDEPLOY, BOOT_UNDEPLOY_FAILURE)
+        is_off = LONG.get(self.state, self.state) in (OFF, PENDING, UNDEPLOYED)
         return next(record for record in reversed(self.history) if record.action != RESUMED) if is_off else None
 
     def record(self, index: int = -1, **changes: int) -> None:

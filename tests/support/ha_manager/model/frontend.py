@@ -312,6 +312,10 @@ class Frontend(Files):
     def publish(self, path, text, renew=False):
         self.host.published[path.name] = text
 
+    def read_bytes(self, path):
+        published = self.host.published
+        return published[path.name].encode() if path.name in published else super().read_bytes(path)
+
     def list_directory(self, path):
         return ["fw"] if path.name == "vnm" else []
 

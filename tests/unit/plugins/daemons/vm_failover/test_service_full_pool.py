@@ -34,11 +34,10 @@ def make_space(site):
 def test_moved_vm_waits_for_space_and_then_starts(site):
     site.inject("full")
     site.inject("link")
-    site.until(lambda: "while Ceph is full" in site.log)
-    site.commands.clear()
-    site.cloud.log.clear()
+    site.until(lambda: site.vm.state == BOOT_FAILURE)
     site.idle(900)
-    assert (site.vm.state, site.commands, "locked" in site.log) == (BOOT_FAILURE, [], False)
+    assert [command for command, *_rest in site.commands] == ["migrate"]
+    assert ("while Ceph is full" in site.log, "locked" in site.log) == (True, False)
     make_space(site)
     site.until(site.has_failed_over)
 

@@ -12,7 +12,8 @@ from ansible_collections.nebula.ha.plugins.daemons.vm_failover.config import DEP
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.decide.state import Policy
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.observe import vms
 
-from tests.support.ha_manager.model.cloud import BOOT_FAILURE, OFF, ONEADMIN, PROLOG
+from tests.support.ha_manager.model.agent import Agent
+from tests.support.ha_manager.model.cloud import BOOT_FAILURE, BOOT_UNDEPLOY, OFF, ONEADMIN, PROLOG, UNKNOWN
 
 PATCHED = b'. "$(dirname "$0")/nebula_repeated_deploy.sh"'
 CLOSED = {"RESERVED_CPU": "100%", "NEBULA_HA_CLOSED": "RESERVED_CPU=-300%"}
@@ -33,20 +34,32 @@ def test_node_is_closed_during_its_fault_and_opened_by_any_leader_in_any_mode(st
     site.until(lambda: read_reservation(site.node) == CLOSED, 10)
     site.run(10)
     assert [read_reservation(host) for host in site.cloud.hosts.values()] == [{}, CLOSED, {}]
-    assert len(site.calls["host.update"]) == 1
     site.restart(policy=Policy(reports=True))
+    site.run(10)
+    assert (site.node.closed, len(site.calls["host.update"])) == (True, 1)
     site.repair()
     site.stale.clear()
     site.until(lambda: read_reservation(site.node) == {"RESERVED_CPU": "-300%", "NEBULA_HA_CLOSED": ""})
 
 
-def test_new_leader_keeps_an_unresponsive_node_closed_even_in_report_mode(start):
-    site = start()
-    site.inject("link")
-    site.until(lambda: site.node.closed)
-    site.restart(policy=Policy(reports=True))
-    site.run(10)
-    assert site.node.closed
+def test_new_leader_does_not_wait_long_for_a_silent_agent(site):
+    site.inject("agent")
+    site.node.template |= CLOSED
+    site.restart()
+    site.until(lambda: not site.node.closed, 10)
+
+
+def test_new_leader_starts_no_second_copy_before_the_first_reports(site):
+    other = site.cloud.hosts[2]
+    site.cloud.separate(site.vm, other, "virsh")
+    site.inject("power", vm=1)
+    site.mark, site.vm.state = "off", UNKNOWN
+    answers = site.watch(Agent, "answer", hangs=True)
+    site.restart()
+    site.until(lambda: answers)
+    answers.hangs = False
+    site.until(lambda: site.locate() == other.name)
+    assert "Restarting vm1" not in site.log
 
 
 def test_operators_reservation_outlasts_a_fault(site):
@@ -104,6 +117,29 @@ def test_status_learns_of_a_stalled_operation_until_the_vm_leaves_it(site):
     guests = site.operate(lambda _config, oned: vms.read_all(oned))
     assert stalls.read(site.config.stalls, guests) == {1}
     assert stalls.read(site.config.stalls, [replace(guest, state=2) for guest in guests]) == set()
+
+
+def interrupt_undeployed_boot(site):
+    site.inject("undeploy")
+    site.until(lambda: site.vm.state == BOOT_UNDEPLOY)
+    site.cloud.kill_drivers()
+
+
+def test_vm_fails_over_if_its_node_dies_during_the_boot_after_an_undeployment(site):
+    interrupt_undeployed_boot(site)
+    site.inject("power")
+    site.until(site.has_failed_over)
+
+
+@pytest.mark.parametrize("runs", [False, True])
+def test_status_learns_at_once_of_an_inherited_boot_without_a_qemu(site, runs):
+    interrupt_undeployed_boot(site)
+    if not runs:
+        site.inject("crash")
+    site.restart()
+    site.run(4)
+    guests = site.operate(lambda _config, oned: vms.read_all(oned))
+    assert stalls.read(site.config.stalls, guests) == (set() if runs else {1})
 
 
 def test_driver_leaves_stops_only_to_a_leading_manager_that_acts(site):

@@ -24,8 +24,8 @@ from tests.support.ha_manager.model.faults import Event, draw
 from tests.support.ha_manager.model.run import Run
 from tests.support.ha_manager.model.shrink import explain, find_violation, shrink
 
-# In the last seed, a node hangs as it begins to shut down.
-SEEDS = (*range(80), 4001000)
+# In the last two seeds, a node hangs as it begins to shut down, and a leader inherits a BOOT_UNDEPLOY.
+SEEDS = (*range(80), 4001000, 3002205)
 # The actions that few seeds reach, each with a setup and the events that lead to it.
 RARE = {
     Action.RESET: (("bmc",), [Event(8, "broken"), Event(8, "power"), Event(260, "end")]),

@@ -35,7 +35,8 @@ from tests.support.ha_manager.states import (
 )
 
 LCM_INIT, PROLOG, CLEANUP_RESUBMIT, BOOT_FAILURE, PROLOG_FAILURE, EPILOG_FAILURE = 0, 1, 15, 36, 39, 40
-BOOT, BOOT_STOPPED_FAILURE = 2, 48
+BOOT, BOOT_UNDEPLOY_FAILURE, BOOT_STOPPED_FAILURE = 2, 47, 48
+UNDEPLOY_HARD = 6
 UNPREPARED, UNBOOTED = vm(1, record(ran=0), state=PROLOG_FAILURE), vm(1, record(ran=5), state=BOOT_FAILURE)
 ELSEWHERE = [(UNPREPARED, Action.RECREATE), (UNBOOTED, Action.FINISH)]
 
@@ -101,6 +102,19 @@ def test_failed_start_leaves_a_node_that_is_fenced_or_shuts_down_without_a_trans
         assert steps(state) == [(action, "vm1")]
         assert steps(replace(state, paused=True)) == []
     assert steps(cloud(guest, node1=report(shutting_down=True, drivers_idle=True, running=[1]))) == []
+
+
+def test_failed_boot_of_an_undeployed_vm_leaves_a_fenced_node_unless_the_vm_may_run_elsewhere() -> None:
+    guest = vm(1, record(UNDEPLOY_HARD, USER, node=2), record(ran=5), state=BOOT_UNDEPLOY_FAILURE)
+    assert steps(make_unresponsive(cloud(guest), OFF)) == [(Action.FINISH, "vm1")]
+    for state in (
+        make_unresponsive(cloud(guest)),
+        make_unresponsive(cloud(guest), BLOCKLISTED),
+        make_unresponsive(cloud(guest, node2=None), OFF),
+        make_unresponsive(cloud(guest, node3=report(running=[1], incoming=[1])), OFF),
+        make_unresponsive(cloud(replace(guest, datastore=1)), OFF),
+    ):
+        assert (Action.FINISH, "vm1") not in steps(state)
 
 
 def test_prolog_on_a_node_that_shuts_down_is_failed_only_without_a_driver() -> None:

@@ -117,7 +117,9 @@ def test_simulated_runs_follow_the_table(monkeypatch):
         return found
 
     monkeypatch.setattr(rules, "apply_rules", check)
-    outages = [Event(8, "route", seconds=20), Event(40, "nas", seconds=40), Event(42, "crash"), Event(90, "end")]
+    outages = [Event(8, "route", seconds=20), Event(40, "nas", seconds=40), Event(42, "crash")]
+    outages += [Event(90, "broken", 2, 20), Event(90, "crash", 2), Event(130, "route", seconds=20)]
+    outages += [Event(134, "crash"), Event(160, "end")]
     for seed in range(24):
         last = {}
         Run(seed, *(draw(seed) if seed > 2 else (("bmc",), outages))).play()
