@@ -38,6 +38,8 @@ PROLOG, SHUTDOWN, SHUTDOWN_UNDEPLOY, BOOT_UNDEPLOY, PROLOG_FAILURE, BOOT_UNDEPLO
 SHUTDOWNS = (SHUTDOWN, SHUTDOWN_POWEROFF, SHUTDOWN_UNDEPLOY)
 # The boots without a checkpoint to load. They end soon after QEMU has started, and a shutdown soon after it has ended.
 BOOTS = (2, 19, 20, 32)
+# After this long in a boot, a VM whose last QEMU has failed counts as down.
+BOOT_S = 8.0
 # Longer than the driver waits for a guest's shutdown, by default.
 OVERDUE_S = 240.0
 # The same for a user's stop of a VM that still runs, as when SSH to its node stays broken.
@@ -80,9 +82,11 @@ def is_stalled(guest: Guest, state: ClusterState) -> bool:
 
 
 def list_stalled(state: ClusterState) -> list[Guest]:
-    """Return the stalled VMs for `status`, which cannot tell an inherited boot without a QEMU from a new one."""
-    boots = {one.id for one in state.guests if one.state in BOOTS and one.id not in state.running} & state.inherited
-    return [guest for guest in state.guests if guest.id in boots or is_stalled(guest, state)]
+    """Return the stalled VMs for `status`, and the boots without a QEMU that it would take for new ones."""
+    failed = {vm for report in state.reports.values() for vm in report.failed}
+    late = {vm for vm in failed if state.unchanged.get(vm, 0.0) >= BOOT_S}
+    lost = (late | state.inherited) - state.running.keys()
+    return [guest for guest in state.guests if (guest.id in lost and guest.state in BOOTS) or is_stalled(guest, state)]
 
 
 def find_remedy(guest: Guest, state: ClusterState, name: object = None) -> str:

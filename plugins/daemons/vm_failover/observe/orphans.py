@@ -19,7 +19,7 @@ from ....module_utils._opennebula.driver_processes import (
     works_on_node,
 )
 from ....module_utils._placement.scheduler import Guest
-from ...lib import process, ssh
+from ...lib import ssh
 from ..decide.desired import MIGRATING
 from ..decide.operations import find_site, is_held
 from ..decide.retries import has_attempts
@@ -117,26 +117,21 @@ def _ask_hosts(suspects: Sequence[_Suspect], frontends: Sequence[str]) -> dict[i
     # A connection to a dead host fails before the timeout. A front-end that is too busy to answer may run a driver.
     if any(answers[host] is None for host in frontends):
         return {}
-    listings = {host: _parse_answer(done) for host, done in answers.items()}
+    listings = {host: parse_processes(done.stdout) for host, done in answers.items() if done and not done.returncode}
     # A front-end that SSH cannot reach has usually failed. If its driver still works, the node shows that.
-    drivers = [_list_local(), *(listings[host] for host in frontends)]
+    drivers = [_list_local(), *(listings.get(host, []) for host in frontends)]
     # A failed VM has few attempts, which a broken libvirt must not use up.
-    failed = {one.node for one in suspects if one.guest.has_failed and listings[one.node]}
+    failed = {one.node for one in suspects if one.guest.has_failed and listings.get(one.node)}
     broken = {node for node in sorted(failed) if env().ssh.domains(node) is None}
     found = {}
     for one in suspects:
-        vm, processes = one.guest.id, listings[one.node]
+        vm, processes = one.guest.id, listings.get(one.node)
         if not processes or one.node in broken or works_on_node(processes, vm, one.inherited_s):
             continue
         if not any(works_on_frontend(listing, vm, one.node) for listing in drivers):
             lacks = _lacks_device(one)
             found.update({} if lacks is None else {vm: lacks})
     return found
-
-
-def _parse_answer(done: process.Done | None) -> list[Process]:
-    """Return a host's processes, or none if the query has failed."""
-    return parse_processes(done.stdout) if done and not done.returncode else []
 
 
 def _list_local() -> list[Process]:

@@ -142,6 +142,14 @@ def test_status_learns_at_once_of_an_inherited_boot_without_a_qemu(site, runs):
     assert stalls.read(site.config.stalls, guests) == (set() if runs else {1})
 
 
+def test_status_learns_of_a_boot_whose_qemu_has_failed_only_after_the_time_of_a_normal_boot(site):
+    interrupt_undeployed_boot(site)
+    site.inject("crash")
+    guests = site.operate(lambda _config, oned: vms.read_all(oned))
+    assert not stalls.read(site.config.stalls, guests)
+    site.until(lambda: stalls.read(site.config.stalls, guests) == {1}, 10)
+
+
 def test_driver_leaves_stops_only_to_a_leading_manager_that_acts(site):
     acts = site.config.acts
     assert "node1" in acts.read_text().splitlines()

@@ -24,8 +24,9 @@ from tests.support.ha_manager.model.faults import Event, draw
 from tests.support.ha_manager.model.run import Run
 from tests.support.ha_manager.model.shrink import explain, find_violation, shrink
 
-# In the last two seeds, a node hangs as it begins to shut down, and a leader inherits a BOOT_UNDEPLOY.
-SEEDS = (*range(80), 4001000, 3002205)
+RUNNING, DISK_SNAPSHOT = 3, 57
+# In the last seeds, a node hangs as it begins to shut down, and a BOOT_UNDEPLOY loses its leader or its driver.
+SEEDS = (*range(80), 4001000, 3002205, 6013404)
 # The actions that few seeds reach, each with a setup and the events that lead to it.
 RARE = {
     Action.RESET: (("bmc",), [Event(8, "broken"), Event(8, "power"), Event(260, "end")]),
@@ -83,7 +84,8 @@ def test_vm_that_is_moved_while_off_starts_despite_the_stale_lock_of_its_dead_no
     assert [host is run.dead for host in run.cloud.writers(run.cloud.vms[1])] == [False]
 
 
-def test_guest_that_shuts_down_during_a_snapshot_stays_off_when_its_node_dies():
+def test_guest_that_shuts_down_during_a_snapshot_stays_off_when_its_node_dies(monkeypatch):
+    monkeypatch.setattr("tests.support.ha_manager.model.faults.LONG", {DISK_SNAPSHOT: RUNNING})
     events = [Event(16, "operation"), Event(24, "guest shutdown"), Event(26, "power"), Event(58, "end")]
     run = Run(974038252, ("bmc", "watchdog", "group"), events).play()
     assert any("Failing the interrupted DISK_SNAPSHOT" in line for line in run.cloud.log)
