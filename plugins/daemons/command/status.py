@@ -83,6 +83,7 @@ def evaluate(config: Config, responses: Responses, now: float) -> dict[str, Any]
     state = UNKNOWN if doubted and not faults else Health.of(Severity(one["severity"]) for one in faults).value
     if state != health["state"]:
         health["sentence"] = f"The state of cloud {health['name']} is {state}: some checks gave no result."
+        health["headline"] = state.replace("_", " ")
     unknown = doubted - {one["machine"] for one in faults}
     return {
         **health,

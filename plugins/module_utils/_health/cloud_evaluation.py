@@ -96,6 +96,8 @@ class CloudHealth:
     # The hosts that the run has left out, and does not wait for.
     absent: tuple[str, ...] = ()
     gateways: Mapping[str, Any] | None = None
+    room: Mapping[str, Any] | None = None
+    planned: tuple[Mapping[str, Any], ...] = ()
 
     @property
     def may_settle(self) -> bool:
@@ -113,6 +115,7 @@ class CloudHealth:
         return {
             "healthy": self.state is Health.HEALTHY,
             "state": self.state.value,
+            "headline": self.state.value.replace("_", " "),
             "sentence": self.sentence,
             "name": self.name,
             "web": self.web,
@@ -134,6 +137,8 @@ class CloudHealth:
             "machines": [host.as_dict() for host in self.machines],
             "zone": self.zone,
             "protection": self.protection,
+            "room": self.room,
+            "planned": list(self.planned),
             "backups": self.backups,
             "gateways": self.gateways,
             "problems": [problem.as_dict() for problem in self.problems],
