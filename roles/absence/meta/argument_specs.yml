@@ -7,8 +7,7 @@ argument_specs:
     options:
       absence_stage:
         description: >-
-          C(begin) records the absent hosts on the others. C(finish) deletes the hosts from that record that the run
-          has configured, and lists the postponed work.
+          C(begin) records the absent hosts, and C(finish) lists the postponed work.
         type: str
         default: begin
         choices:

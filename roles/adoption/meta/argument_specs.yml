@@ -7,8 +7,7 @@ argument_specs:
     options:
       adoption_stage:
         description: >-
-          C(save) shows the plan and saves the database, C(prepare) adds the new passwords and holds the virtual IP,
-          C(handover) gives it to keepalived, and C(finish) revokes the old passwords and applies the firewall.
+          The stage of the adoption that nebula.ha.site runs. The choices are listed in order.
         type: str
         choices: [save, prepare, handover, finish]
         default: save

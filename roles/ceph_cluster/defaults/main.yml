@@ -4,7 +4,7 @@
 # The cluster's hosts. If empty, the role does nothing.
 ceph_cluster_hosts: "{{ 'ceph_hosts' | nebula.ha.staying }}"
 
-# Packages to install on the cluster's hosts. ceph-volume is added where it is a package of its own.
+# Packages to install on the cluster's hosts.
 ceph_cluster_packages:
   - ceph-mds
   - ceph-mgr

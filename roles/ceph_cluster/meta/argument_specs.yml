@@ -11,7 +11,7 @@ argument_specs:
         type: list
         elements: str
       ceph_cluster_packages:
-        description: Packages to install on the cluster's hosts. C(ceph-volume) is added where it is a package of its own.
+        description: Packages to install on the cluster's hosts.
         type: list
         elements: str
         default: [ceph-mds, ceph-mgr, ceph-mon, ceph-osd, udev]

@@ -4,7 +4,7 @@
 # The host name to set. If empty, the current one is kept.
 common_hostname: "{{ inventory_hostname }}"
 
-# The inventory hosts to list in /etc/hosts. Sorted, so that reordering the inventory does not change the file.
+# The inventory hosts to list in /etc/hosts.
 common_hosts: "{{ groups['all'] | difference(groups['backup_copy_hosts'] | default([])) | sort }}"
 
 # Packages to install on every host.

@@ -8,10 +8,10 @@ argument_specs:
       common_hostname:
         description: The host name to set. If empty, the current one is kept. Defaults to the inventory name.
         type: str
+      # Sorted, so that reordering the inventory does not change the file.
       common_hosts:
         description: >-
-          The inventory hosts to list in /etc/hosts. Sorted, so that reordering the inventory does not change the file. Defaults to all
-          hosts but backup_copy_hosts.
+          The inventory hosts to list in /etc/hosts. Defaults to all hosts but backup_copy_hosts.
         type: list
         elements: str
       common_packages:

@@ -33,13 +33,12 @@ frontend_zone_endpoint: >-
   nebula.ha.setting or ('balancers' | nebula.ha.staying)[0] | nebula.ha.host_address(hostvars)) ~ ':' ~ 'one_api_port' | nebula.ha.setting ~
   '/RPC2' }}
 
-# OneGate URL given to VMs, which the load balancers route to the leader. If empty, VMs get no URL.
+# OneGate URL given to VMs. If empty, VMs get no URL.
 frontend_onegate_endpoint: >-
   {{ '' if not 'balancers' | nebula.ha.staying else 'http://' ~ ('one_virtual_ip' | nebula.ha.setting or ('balancers' |
   nebula.ha.staying)[0] | nebula.ha.host_address(hostvars)) ~ ':' ~ 'one_gate_port' | nebula.ha.setting }}
 
-# Seconds without monitoring data after which the leader restarts a node's probes. Nodes take this long to report to a new leader. Half of
-# OpenNebula's default of 180 allows a second attempt within 5 minutes.
+# Seconds without monitoring data after which the leader restarts a node's probes. Nodes take this long to report to a new leader.
 frontend_monitoring_interval_s: 90
 
 # Password of oneadmin, from the vault.
@@ -57,8 +56,7 @@ frontend_db_user: "{{ 'one_db_user' | nebula.ha.setting }}"
 # Number of database connections that oned keeps open.
 frontend_db_connections: "{{ 'one_db_connections' | nebula.ha.setting }}"
 
-# Timers for this server's rank. The RAFT section is always written in full, because oned's built-in defaults differ from those in the
-# shipped file.
+# Timers for this server's rank.
 frontend_timers: >-
   {{ 'one_timing' | nebula.ha.setting | nebula.ha.raft_timers(frontend_rank, {'election_timeout_ms': 'one_election_timeout_ms' |
   nebula.ha.setting, 'election_timeout_step_ms': 'one_election_timeout_step_ms' | nebula.ha.setting, 'broadcast_timeout_ms':
@@ -82,8 +80,7 @@ frontend_limit_purge: "{{ 'one_limit_purge' | nebula.ha.setting }}"
 # Seconds between two purges of the log.
 frontend_log_purge_timeout: "{{ 'one_log_purge_timeout' | nebula.ha.setting }}"
 
-# Whether only administrators may set VLAN_TAGGED_ID on a VM's NIC, as 7.0 and later do by default
-# (https://github.com/OpenNebula/one/commit/cee0b7a75d).
+# Whether only administrators may set VLAN_TAGGED_ID on a VM's NIC, as 7.0 and later do by default.
 frontend_restrict_vlan_trunks: true
 
 # Nice value of OpenNebula's drivers, from 0 to 19. With OpenNebula's 19, logins and oned's start fail on a busy host.

@@ -45,13 +45,12 @@ argument_specs:
         type: str
       frontend_onegate_endpoint:
         description: >-
-          OneGate URL given to VMs, which the load balancers route to the leader. If empty, VMs get no URL. Defaults to the load balancers
-          with C(one_gate_port), if there are any.
+          OneGate URL given to VMs. If empty, VMs get no URL. Defaults to the load balancers with C(one_gate_port), if there are any.
         type: str
+      # Half of OpenNebula's default of 180 allows a second attempt within 5 minutes.
       frontend_monitoring_interval_s:
         description: >-
           Seconds without monitoring data after which the leader restarts a node's probes. Nodes take this long to report to a new leader.
-          Half of OpenNebula's default of 180 allows a second attempt within 5 minutes.
         type: int
         default: 90
       frontend_oneadmin_password:
@@ -71,10 +70,10 @@ argument_specs:
       frontend_db_connections:
         description: Number of database connections that oned keeps open. Defaults to the cloud's C(one_db_connections).
         type: int
+      # The RAFT section is always written in full, because oned's built-in defaults differ from those in the shipped file.
       frontend_timers:
         description: >-
-          Timers for this server's rank. The RAFT section is always written in full, because oned's built-in defaults differ from those in
-          the shipped file. Defaults to the timing profile (C(one_timing)) with its overrides.
+          Timers for this server's rank. Defaults to the timing profile (C(one_timing)) with its overrides.
         type: dict
       frontend_election_timeout_ms:
         description: >-
@@ -98,8 +97,7 @@ argument_specs:
         type: int
       frontend_restrict_vlan_trunks:
         description: >-
-          Whether only administrators may set VLAN_TAGGED_ID on a VM's NIC, as 7.0 and later do by default
-          (https://github.com/OpenNebula/one/commit/cee0b7a75d).
+          Whether only administrators may set VLAN_TAGGED_ID on a VM's NIC, as 7.0 and later do by default.
         type: bool
         default: true
       frontend_driver_nice:

@@ -25,7 +25,7 @@ health_agent_clients: >-
 # Additional addresses or networks (CIDR) that may query the agent, such as a monitoring system.
 health_agent_trusted_sources: "{{ 'one_trusted_sources' | nebula.ha.setting }}"
 
-# Name of OpenNebula's database. The agent reads three columns of its Raft log.
+# Name of OpenNebula's database.
 health_agent_zone_database: "{{ 'one_db_name' | nebula.ha.setting }}"
 
 # Name of the database for the agent's test writes.
@@ -34,7 +34,7 @@ health_agent_database: nebula_health_agent
 # Socket of MariaDB.
 health_agent_database_socket: /run/mysqld/mysqld.sock
 
-# Polling interval for the local oned in milliseconds. While there is no leader, a quarter of it is used, at most 50.
+# Polling interval for the local oned in milliseconds.
 health_agent_probe_interval_ms: "{{ ('one_timing' | nebula.ha.setting | nebula.ha.raft_timers).probe_interval_ms }}"
 
 # Polling interval for the peers' agents in milliseconds.

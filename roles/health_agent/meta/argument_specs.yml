@@ -37,7 +37,7 @@ argument_specs:
         type: list
         elements: str
       health_agent_zone_database:
-        description: Name of OpenNebula's database. The agent reads three columns of its Raft log. Defaults to C(one_db_name).
+        description: Name of OpenNebula's database. Defaults to C(one_db_name).
         type: str
       health_agent_database:
         description: Name of the database for the agent's test writes.
@@ -49,8 +49,7 @@ argument_specs:
         default: /run/mysqld/mysqld.sock
       health_agent_probe_interval_ms:
         description: >-
-          Polling interval for the local oned in milliseconds. While there is no leader, a quarter of it is used, at most 50. Defaults to
-          the value of the timing profile (C(one_timing)).
+          Polling interval for the local oned in milliseconds. Defaults to the value of the timing profile (C(one_timing)).
         type: int
       health_agent_peer_interval_ms:
         description: Polling interval for the peers' agents in milliseconds.

@@ -7,7 +7,7 @@ argument_specs:
     options:
       memcached_hosts:
         description: >-
-          The caches in failover order. A settings change restarts them one at a time, in reverse order. Defaults to the group C(caches).
+          The caches in failover order. Defaults to the group C(caches).
         type: list
         elements: str
       memcached_packages:

@@ -79,8 +79,8 @@ one_db_user: oneadmin
 # Number of database connections that oned keeps open.
 one_db_connections: 25
 
-# Maximum number of concurrent connections to each oned, including those from other servers. A forwarded call uses one on both the follower
-# and the leader, and replication needs one too. With oned's default of 15, a burst of calls starves replication and the zone deadlocks.
+# Maximum number of concurrent connections to each oned, including those from other servers. With oned's default of 15, a burst of calls
+# starves replication and the zone deadlocks.
 one_rpc_connections: 200
 
 # Seconds that an API, OneFlow or OneGate call which has not reached any server waits at the load balancers for a new leader.
@@ -128,13 +128,13 @@ one_web_port: 443
 # TLS port of the API on the load balancers.
 one_api_port: 2633
 
-# TLS port for read-only API calls on the load balancers, routed to any server that can serve reads.
+# TLS port for read-only API calls on the load balancers.
 one_api_read_port: 2643
 
-# TLS port of OneFlow on the load balancers, routed to the leader.
+# TLS port of OneFlow on the load balancers.
 one_flow_port: 2474
 
-# Port of OneGate on the load balancers, routed to the leader. VMs call it without TLS.
+# Port of OneGate on the load balancers.
 one_gate_port: 5030
 
 # PEM file on the controller with the certificate and chain. If empty, the cloud's CA issues a certificate.
@@ -170,7 +170,7 @@ one_sunstone_port: 9869
 # Port of memcached on the cache hosts' own addresses.
 one_memcached_port: 11211
 
-# Port of the front-ends' health agents, which report the leader.
+# Port of the front-ends' health agents.
 one_health_port: 2640
 
 # Additional addresses or networks (CIDR) that the firewall allows on all ports, such as a monitoring system. Users need not be listed.
@@ -186,8 +186,7 @@ one_allow_list: auto
 # (docs/allow-list.md).
 one_allow_list_extra: {}
 
-# Whether nodes apply the spoofing filter (docs/isolation.md). If empty, a new zone does, and an older one at least protects the hosts'
-# addresses.
+# Whether nodes apply the spoofing filter (docs/isolation.md). If empty, a new zone does.
 one_vm_isolation: ""
 
 # Names or IDs of the networks that a private network may name as its UPLINK. If empty, the cloud has no gateways.
@@ -382,5 +381,5 @@ one_kvm_settings: {}
 # Workarounds for OpenNebula defects to disable, by their names in docs/upstream.md.
 one_workarounds_off: []
 
-# Hosts that nebula.ha.remove is removing. They are still in the inventory, but are left out of all configuration.
+# Hosts that nebula.ha.remove is removing.
 one_leaving: []

@@ -118,9 +118,8 @@ argument_specs:
         default: 25
       one_rpc_connections:
         description: >-
-          Maximum number of concurrent connections to each oned, including those from other servers. A forwarded call uses one on both the
-          follower and the leader, and replication needs one too. With oned's default of 15, a burst of calls starves replication and the
-          zone deadlocks.
+          Maximum number of concurrent connections to each oned, including those from other servers. With oned's default of 15, a burst
+          of calls starves replication and the zone deadlocks.
         type: int
         default: 200
       one_leader_wait_s:
@@ -188,15 +187,15 @@ argument_specs:
         type: int
         default: 2633
       one_api_read_port:
-        description: TLS port for read-only API calls on the load balancers, routed to any server that can serve reads.
+        description: TLS port for read-only API calls on the load balancers.
         type: int
         default: 2643
       one_flow_port:
-        description: TLS port of OneFlow on the load balancers, routed to the leader.
+        description: TLS port of OneFlow on the load balancers.
         type: int
         default: 2474
       one_gate_port:
-        description: Port of OneGate on the load balancers, routed to the leader. VMs call it without TLS.
+        description: Port of OneGate on the load balancers.
         type: int
         default: 5030
       one_certificate:
@@ -244,7 +243,7 @@ argument_specs:
         type: int
         default: 11211
       one_health_port:
-        description: Port of the front-ends' health agents, which report the leader.
+        description: Port of the front-ends' health agents.
         type: int
         default: 2640
       one_trusted_sources:
@@ -276,8 +275,7 @@ argument_specs:
         default: {}
       one_vm_isolation:
         description: >-
-          Whether nodes apply the spoofing filter (docs/isolation.md). If empty, a new zone does, and an older one at least protects the
-          hosts' addresses.
+          Whether nodes apply the spoofing filter (docs/isolation.md). If empty, a new zone does.
         type: str
         default: ""
       one_gateway_uplinks:
@@ -566,7 +564,7 @@ argument_specs:
         elements: str
         default: []
       one_leaving:
-        description: Hosts that C(nebula.ha.remove) is removing. They are still in the inventory, but are left out of all configuration.
+        description: Hosts that C(nebula.ha.remove) is removing.
         type: list
         elements: str
         default: []

@@ -7,9 +7,7 @@ argument_specs:
     options:
       preflight_stage:
         description: >-
-          C(inventory) validates the inventory on the controller, C(hosts) checks the hosts, C(storage) fails if a
-          CephFS that was unresponsive in that check still is, C(clocks) fails if clocks that differed still do,
-          and C(release) only reads the installed OpenNebula release.
+          C(inventory) validates the inventory on the controller, and C(hosts) checks the hosts. The other stages are for the playbooks.
         type: str
         default: hosts
         choices:

@@ -14,8 +14,7 @@ repository_allow_standin: "{{ 'one_allow_standin' | nebula.ha.setting }}"
 # OpenNebula.
 repository_exclusive: "{{ 'one_adopt' | nebula.ha.setting }}"
 
-# Whether to install the packages of all of a new host's roles in one apt call, as nebula.ha.site does. This is faster than one call per
-# role.
+# Whether to install the packages of all of a new host's roles in one apt call, as nebula.ha.site does.
 repository_installs: false
 
 # Repository credentials as user:password. They are stored in a file that only root can read.

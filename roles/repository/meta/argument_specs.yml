@@ -23,8 +23,7 @@ argument_specs:
         type: bool
       repository_installs:
         description: >-
-          Whether to install the packages of all of a new host's roles in one apt call, as C(nebula.ha.site) does. This is faster than
-          one call per role.
+          Whether to install the packages of all of a new host's roles in one apt call, as C(nebula.ha.site) does.
         type: bool
         default: false
       repository_token:

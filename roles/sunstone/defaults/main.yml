@@ -31,5 +31,5 @@ sunstone_servers: "{{ 'frontends' | nebula.ha.staying | nebula.ha.zone_endpoints
 # Seconds to wait for Sunstone to respond after a start.
 sunstone_start_timeout_s: 60
 
-# Packages to install. Sunstone needs Ruby libraries that are packaged with oned, and two more for sessions in memcached.
+# Packages to install.
 sunstone_packages: "{{ 'web_packages' | nebula.ha.of_series }}"

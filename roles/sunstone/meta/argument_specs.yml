@@ -52,9 +52,9 @@ argument_specs:
     description:
       - Their defaults need facts or the OpenNebula release, which not every run has. Preflight validates them.
     options:
+      # Sunstone needs Ruby libraries that are packaged with oned, and two more for sessions in memcached.
       sunstone_packages:
         description: >-
-          Packages to install. Sunstone needs Ruby libraries that are packaged with oned, and two more for sessions in memcached. Defaults
-          to those of the cloud's release series.
+          Packages to install. Defaults to those of the cloud's release series.
         type: list
         elements: str

@@ -35,8 +35,7 @@ vm_failover_shared_storage: "{{ 'one_datastore_source' | nebula.ha.setting | len
 # The Ceph cluster that blocklists a node without a working BMC: conf, user and pool. Empty means none.
 vm_failover_ceph: "{{ __one_ceph }}"
 
-# Packages to install on the front-ends if any node has a BMC. Debian 12's fence-agents does not depend on ipmitool, which the IPMI agents
-# run.
+# Packages to install on the front-ends if any node has a BMC.
 vm_failover_packages: "{{ 'fence_packages' | nebula.ha.of_system + ['ipmitool'] }}"
 
 # The nodes.

@@ -57,10 +57,10 @@ argument_specs:
           The Ceph cluster that blocklists a node without a working BMC: C(conf), C(user) and C(pool). Empty means none. Defaults to the
           cluster of C(one_ceph_monitors) or of the group C(ceph_hosts).
         type: dict
+      # Debian 12's fence-agents does not depend on ipmitool, which the IPMI agents run.
       vm_failover_packages:
         description: >-
-          Packages to install on the front-ends if any node has a BMC. Debian 12's fence-agents does not depend on ipmitool, which the IPMI
-          agents run. Defaults to the operating system's fence agents and ipmitool.
+          Packages to install on the front-ends if any node has a BMC. Defaults to the operating system's fence agents and ipmitool.
         type: list
         elements: str
       vm_failover_nodes:
