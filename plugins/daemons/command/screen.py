@@ -45,7 +45,8 @@ def format_status(config: Config, status: Status) -> str:
 def _summarize(config: Config, status: Status) -> Iterator[tuple[str, str]]:
     groups = {group for host in config.hosts.values() for group in host["groups"]}
     settings, ceph = config.probes["settings"], status["ceph"]
-    yield "Cloud", f"{status['name']}: {status['state'].replace('_', ' ')} (seen from {config.name}, {status['at']})"
+    yield "Cloud", f"{status['name']}: {status['headline']} (seen from {config.name}, {status['at']})"
+    yield from (("Planned", f"{one['sentence']} {one['next_step']}") for one in status["planned"])
     yield "Leader", _describe_leader(status)
     if address := settings.get("floating_address"):
         otherwise = next((HOLDERS[code] for code in status["codes"] if code in HOLDERS), "an unknown host")
@@ -57,6 +58,8 @@ def _summarize(config: Config, status: Status) -> Iterator[tuple[str, str]]:
         yield "Storage", ", ".join(f"{name} {used:.0%} full" for name, used in status["storage"].items()) or UNKNOWN
     if "nodes" in groups:
         yield "VMs", "failover is off" if read_mode(settings) == "ignore" else _quote(status["protection"])
+    for number, line in enumerate(status["room"]["lines"] if status["room"] else ()):
+        yield "" if number else "Room", line.removesuffix(".")
     yield "Backups", "not set up" if "backups" in status["not_set_up"] else _quote(status["backups"])
     if gateways := status["gateways"]:
         public = sum(len(network["public"]) for network in gateways["networks"])
@@ -105,7 +108,8 @@ def _describe_host(host: Mapping[str, Any]) -> str:
 
 
 def _find_unreachable(status: Status) -> set[str]:
-    return {one["machine"] for one in status["problems"] if one["code"] == "machine_unreachable"}
+    unplanned = (one for one in status["problems"] if "planned" not in one)
+    return {one["machine"] for one in unplanned if one["code"] == "machine_unreachable"}
 
 
 def _select_problems(status: Status) -> list[Mapping[str, Any]]:
