@@ -20,6 +20,7 @@ UNINSTALL = ("uninstall", "--extra-vars=uninstall_confirm=yes uninstall_erase=al
 def init(operator: Operator) -> None:
     operator.init_with_guest()
     assert operator.read_settings()["one_subnet"] == str(operator.lab.subnet)
+    assert operator.read_settings()["one_monitoring"] is True
 
 
 def deploy(operator: Operator) -> None:

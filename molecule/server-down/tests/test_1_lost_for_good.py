@@ -52,7 +52,7 @@ def recover_without_two_hosts(operator: Operator, site: cloud.Site) -> None:
 
 
 def test_1_site_deploys_the_proposed_cloud(operator: Operator) -> None:
-    operator.deploy({"one_monitoring": True})
+    operator.deploy({})
 
 
 def test_2_old_hosts_rejoin_after_a_loss_of_quorum(operator: Operator, site: cloud.Site, writer: None) -> None:

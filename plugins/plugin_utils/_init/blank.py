@@ -10,13 +10,14 @@ from typing import Any
 
 from ansible_collections.nebula.ha.plugins.module_utils._ceph.disks import GIB
 from ansible_collections.nebula.ha.plugins.module_utils._ceph.layout import REPLICAS, estimate_capacity
+from ansible_collections.nebula.ha.plugins.module_utils._monitoring.settings import runs_servers
 from ansible_collections.nebula.ha.plugins.module_utils._network.ports import map_host_groups
 
 from .._preflight.host_network import warn_about_mtus
 from .._preflight.host_platform import warn_about_emulation
 from .clock import add_time_zone
 from .disks import Disks, select_disks
-from .layout import FRONTENDS, OSD_MEMORY_MB, Layout, plan_with_ceph, plan_without_ceph
+from .layout import FRONTENDS, OSD_MEMORY_MB, Layout, list_cramped_frontends, plan_with_ceph, plan_without_ceph
 from .model import Host, Member, Proposal, ProposalError, Setting
 from .names import name_hosts
 from .subnet import is_on_vpn, list_shared
@@ -38,12 +39,13 @@ def propose_blank(hosts: Sequence[Host], given: Mapping[str, Any]) -> Proposal:
         _add_ceph(proposal, layout, disks)
         storage = f"Ceph on {len(layout.disks)} of them, which can store {_review_capacity(proposal, layout, disks)}"
     else:
-        layout = plan_without_ceph(named)
+        layout = plan_without_ceph(named, runs_servers(given))
         storage = "your shared storage" if given.get("one_datastore_source") else "no shared storage"
         proposal.questions.append(
             "The VMs of a failed node restart only after it is fenced: set up fencing as docs/vm-ha.md describes."
         )
     proposal.groups = layout.groups
+    proposal.cramped = list_cramped_frontends(named, layout, runs_servers(given))
     for name in named.keys() - map_host_groups(layout.groups).keys():
         del proposal.members[name]
         proposal.questions.append(f"{named[name].target} is left out: it lacks VT-x or AMD-V, and a disk for Ceph.")

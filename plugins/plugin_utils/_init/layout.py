@@ -10,7 +10,8 @@ from dataclasses import dataclass
 from itertools import combinations, islice
 from typing import Any
 
-from ansible_collections.nebula.ha.plugins.module_utils._ceph.layout import REPLICAS, reserve_memory
+from ansible_collections.nebula.ha.plugins.module_utils._ceph.layout import REPLICAS, reserve_memory, select_monitors
+from ansible_collections.nebula.ha.plugins.module_utils._monitoring import settings as monitoring
 from ansible_collections.nebula.ha.plugins.module_utils._network.ports import CEPH_HOSTS, map_host_groups
 
 from .._preflight.hosts import MEMORY_MB, Limits
@@ -54,9 +55,25 @@ def _assign(hosts: Mapping[str, Host], frontends: Sequence[str]) -> dict[str, li
     }
 
 
-def plan_without_ceph(hosts: Mapping[str, Host]) -> Layout:
+def _reserve(groups: Sequence[str], monitor: bool, disks: int, target: int, monitored: bool) -> int:
+    extra = monitoring.MEMORY_MB if monitored and "frontends" in groups else 0
+    return reserve_memory(groups, monitor, disks, target) + extra
+
+
+def list_cramped_frontends(hosts: Mapping[str, Host], layout: Layout, monitored: bool) -> list[str]:
+    """Return the front-ends whose services exceed their share of the memory."""
+    parts, monitors = map_host_groups(layout.groups), select_monitors(list(layout.disks))
+    return [
+        name
+        for name in layout.groups["frontends"]
+        if _reserve(parts[name], name in monitors, len(layout.disks.get(name, ())), layout.osd_memory_mb, monitored)
+        > hosts[name].facts["memory_mb"] * SERVICE_SHARE
+    ]
+
+
+def plan_without_ceph(hosts: Mapping[str, Host], monitored: bool) -> Layout:
     """Make the first hosts with enough memory the front-ends. Preflight's checks report a host that has too little."""
-    needed = Limits.needed(MEMORY_MB, MEMORY_MB.keys() - {"system"})
+    needed = Limits.needed(MEMORY_MB, MEMORY_MB.keys() - {"system"}) + monitored * monitoring.MEMORY_MB
     frontends = sorted(hosts, key=lambda name: hosts[name].facts["memory_mb"] < needed)[:FRONTENDS]
     return Layout(_assign(hosts, frontends), {})
 
@@ -64,8 +81,9 @@ def plan_without_ceph(hosts: Mapping[str, Host]) -> Layout:
 def plan_with_ceph(hosts: Mapping[str, Host], disks: Mapping[str, Disks], given: Mapping[str, Any]) -> Layout:
     """Return the best layout, with the earliest possible hosts as front-ends. Raise ProposalError if none fits."""
     targets = [given["one_ceph_osd_memory_mb"]] if "one_ceph_osd_memory_mb" in given else OSD_MEMORY_MB
+    monitored = monitoring.runs_servers(given)
     layouts = [
-        _fit(hosts, disks, _assign(hosts, frontends), target)
+        _fit(hosts, disks, _assign(hosts, frontends), target, monitored)
         for frontends in islice(combinations(hosts, FRONTENDS), MAX_ATTEMPTS)
         for target in targets
     ]
@@ -75,7 +93,7 @@ def plan_with_ceph(hosts: Mapping[str, Host], disks: Mapping[str, Disks], given:
     lacking = [
         f"{host.target} {lack}."
         for name, host in hosts.items()
-        for lack in _list_lacks(host, disks[name], parts.get(name, ()), True, targets[-1])
+        for lack in _list_lacks(host, disks[name], parts.get(name, ()), True, targets[-1], monitored)
     ]
     advice = f"Ceph needs {REPLICAS} hosts with a blank disk and enough memory."
     if any(one.on_request and not one.usable for one in disks.values()):
@@ -90,13 +108,15 @@ def _rank(layout: Layout) -> tuple[int, int]:
     return sum(map(len, layout.disks.values())), layout.osd_memory_mb * (-1 if layout.cramped else 1)
 
 
-def _list_lacks(host: Host, disks: Disks, groups: Sequence[str], monitor: bool, target: int) -> list[str]:
+def _list_lacks(
+    host: Host, disks: Disks, groups: Sequence[str], monitor: bool, target: int, monitored: bool
+) -> list[str]:
     """Return why a host cannot run an OSD."""
     lacks = []
     if not disks.usable:
         reasons = ". ".join(f"{name}: {reason}" for name, reason in disks.unusable.items())
         lacks.append(f"has no blank disk ({reasons or 'no disk was found'})")
-    needed = reserve_memory(groups, monitor, 1, target) + VM_MB
+    needed = _reserve(groups, monitor, 1, target, monitored) + VM_MB
     if host.facts["memory_mb"] < needed:
         lacks.append(f"has {host.facts['memory_mb']} MiB of memory, and needs {needed} MiB with one disk and one VM")
     flags = host.hardware["cpu_flags"]
@@ -105,15 +125,17 @@ def _list_lacks(host: Host, disks: Disks, groups: Sequence[str], monitor: bool, 
     return lacks
 
 
-def _fit(hosts: Mapping[str, Host], disks: Mapping[str, Disks], groups: dict[str, list[str]], target: int) -> Layout:
+def _fit(
+    hosts: Mapping[str, Host], disks: Mapping[str, Disks], groups: dict[str, list[str]], target: int, monitored: bool
+) -> Layout:
     parts = map_host_groups(groups)
     chosen: dict[str, list[str]] = {}
     cramped = False
     for name, host in hosts.items():
         own, monitor, usable = parts.get(name, ()), len(chosen) < MAX_MONITORS, list(disks[name].usable)
-        if not _list_lacks(host, disks[name], own, monitor, target):
+        if not _list_lacks(host, disks[name], own, monitor, target, monitored):
             budget = host.facts["memory_mb"] * SERVICE_SHARE
-            fitting = sum(reserve_memory(own, monitor, number + 1, target) <= budget for number in range(len(usable)))
+            fitting = sum(_reserve(own, monitor, n + 1, target, monitored) <= budget for n in range(len(usable)))
             chosen[name] = usable[: max(fitting, 1)]
             cramped |= not fitting
     return Layout({**groups, CEPH_HOSTS: list(chosen)}, chosen, target, cramped)

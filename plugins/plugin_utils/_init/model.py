@@ -94,5 +94,7 @@ class Proposal:
     questions: list[str] = field(default_factory=list)
     # Why no inventory can be written, each with its fix.
     problems: list[str] = field(default_factory=list)
+    # The new front-ends whose services leave less than the usual share of the memory to VMs.
+    cramped: list[str] = field(default_factory=list)
     # IPv4 addresses that the virtual IP must avoid although they may not respond, such as the VMs' ranges.
     reserved: set[str] = field(default_factory=set)

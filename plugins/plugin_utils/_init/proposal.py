@@ -6,7 +6,9 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import replace
 
+from ansible_collections.nebula.ha.plugins.module_utils._monitoring.settings import runs_servers
 from ansible_collections.nebula.ha.plugins.module_utils._network.ports import CEPH_HOSTS
 
 from .._preflight.findings import PASSWORDS
@@ -23,6 +25,28 @@ from .vault import is_secret, move_secrets
 
 def propose(hosts: Sequence[Host], request: Request) -> Proposal:
     """Return an inventory that preflight accepts. Raise ProposalError with all reasons if there is none."""
+    proposal, given = _propose(hosts, request), request.given
+    if "one_monitoring" in given or runs_servers(given) or any(host.facts["opennebula"]["version"] for host in hosts):
+        return proposal
+    try:
+        monitored = _propose(hosts, replace(request, given={**given, "one_monitoring": True}))
+    except ProposalError as error:
+        obstacle = error.problems[0]
+    else:
+        if not monitored.cramped and _count_disks(monitored) >= _count_disks(proposal):
+            comment = "The status page and graphs. docs/monitoring.md shows how to get alerts."
+            monitored.settings["one_monitoring"] = Setting(True, comment)
+            return monitored
+        obstacle = "Its memory would be missing for VMs or for a Ceph disk."
+    proposal.questions.append(f"Monitoring stays off. {obstacle}")
+    return proposal
+
+
+def _count_disks(proposal: Proposal) -> int:
+    return sum(len(one.variables.get("one_ceph_disks", Setting(())).value) for one in proposal.members.values())
+
+
+def _propose(hosts: Sequence[Host], request: Request) -> Proposal:
     installed = [host for host in hosts if host.facts["opennebula"]["version"]]
     if deployed := [host.target for host in installed if host.facts["opennebula"]["ours"]]:
         raise ProposalError(

@@ -12,6 +12,7 @@ from typing import Any
 
 import yaml
 from ansible_collections.nebula.ha.plugins.module_utils._inventory.redaction import redact
+from ansible_collections.nebula.ha.plugins.module_utils._monitoring.settings import MEMORY_MB, runs_servers
 from ansible_collections.nebula.ha.plugins.module_utils._network.ports import map_host_groups
 
 from .addresses import list_ranges
@@ -112,9 +113,18 @@ def describe(proposal: Proposal) -> list[str]:
     lines.append(
         "A scan cannot see devices that are off, or a DHCP server's pool: check that these addresses are yours."
     )
+    lines += ["", _describe_monitoring({**values, **proposal.secrets})]
     if proposal.questions:
         lines += ["", "To check:", *(f"- {redact(text)}" for text in proposal.questions)]
     return lines
+
+
+def _describe_monitoring(values: Mapping[str, Any]) -> str:
+    if not runs_servers(values):
+        return "Monitoring is off. For the status page and graphs, pass -e one_monitoring=true"
+    text = f"Monitoring is on, with the status page and graphs. It takes {MEMORY_MB} MiB of memory on each front-end."
+    has_receiver = values.get("one_alert_email") or values.get("one_alert_webhook")
+    return text if has_receiver else f"{text} For alerts, set one_alert_email or one_alert_webhook."
 
 
 def format_problems(problems: Sequence[str]) -> str:

@@ -30,5 +30,5 @@ def propose_tenants(lab: Lab) -> dict[str, object]:
 
 
 def propose_random_faults(lab: Lab) -> dict[str, object]:
-    """Add monitoring, and room for the template that each API write of a tenant creates."""
-    return {**propose_tenants(lab), "one_monitoring": True, "api_gate_objects_per_user": 100000}
+    """Add room for the template that each API write of a tenant creates."""
+    return {**propose_tenants(lab), "api_gate_objects_per_user": 100000}

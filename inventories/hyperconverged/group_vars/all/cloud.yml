@@ -6,6 +6,7 @@ one_virtual_ip: 192.0.2.10
 one_bridge: br0
 vm_failover_mode: act
 kvm_node_cpu_ratio: 4
+one_monitoring: true
 one_vm_isolation: true
 one_networks:
   lan: {VN_MAD: fw, BRIDGE: br0, DHCP: true, AR: {TYPE: IP4, IP: 192.0.2.100, SIZE: 50},

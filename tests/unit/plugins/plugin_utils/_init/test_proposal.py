@@ -12,6 +12,7 @@ import yaml
 from ansible.parsing.dataloader import DataLoader
 from ansible.template import Templar, trust_as_template
 from ansible_collections.nebula.ha.plugins.module_utils._ceph.layout import reserve_memory
+from ansible_collections.nebula.ha.plugins.module_utils._monitoring import settings as monitoring
 from ansible_collections.nebula.ha.plugins.module_utils._network.ports import map_host_groups
 from ansible_collections.nebula.ha.plugins.plugin_utils._init import addresses, given, render, subnet
 from ansible_collections.nebula.ha.plugins.plugin_utils._init.model import Proposal, ProposalError, Request, Setting
@@ -121,7 +122,50 @@ def test_every_layout_leaves_ceph_hosts_memory_for_a_vm(sizes):
     groups, target = map_host_groups(proposal.groups), cloud(proposal).get("one_ceph_osd_memory_mb", 4096)
     for rank, name in enumerate(proposal.groups["ceph_hosts"]):
         needed = reserve_memory(groups[name], rank < 5, len(members(proposal)[name]["one_ceph_disks"]), target)
+        needed += monitoring.MEMORY_MB * ("frontends" in groups[name] and "one_monitoring" in cloud(proposal))
         assert needed + 1024 <= proposal.members[name].host.facts["memory_mb"]
+
+
+@pytest.mark.parametrize("memory", [15600, 15900, 64000])
+def test_monitoring_is_on_from_16_gib_and_leaves_a_quarter_of_the_memory(memory):
+    proposal = plan(three(facts={"memory_mb": memory}))
+    values, groups = cloud(proposal), map_host_groups(proposal.groups)["one1"]
+    assert values["one_monitoring"] is True
+    services = reserve_memory(groups, True, 1, values.get("one_ceph_osd_memory_mb", 4096)) + monitoring.MEMORY_MB
+    assert services <= 0.75 * memory
+    assert re.search(r"Monitoring is on, .* For alerts, set", " ".join(render.describe(proposal)))
+
+
+@pytest.mark.parametrize(
+    ("found", "options", "reason"),
+    [
+        (three(facts={"memory_mb": 12000}), {}, "missing for VMs"),
+        (three(facts={"memory_mb": 10000}), {}, "has 10000 MiB of memory"),
+        (three(facts={"memory_mb": 32000}, disks=[disk(f"d{n}") for n in range(12)]), {}, "for a Ceph disk"),
+        (three(facts={"memory_mb": 4000}, disks=[]), NFS, "missing for VMs"),
+        ([*three()[:2], host(13, {"free_mb": {"/var/lib": 2000}})], {}, "free space in /var/lib"),
+    ],
+    ids=["VMs' share", "first VM", "Ceph disk", "NFS", "disk space"],
+)
+def test_monitoring_that_does_not_fit_stays_off_with_its_reason(found, options, reason):
+    proposal = plan(found, **options)
+    assert "one_monitoring" not in cloud(proposal)
+    assert re.search(f"Monitoring is off.*Monitoring stays off.*{reason}", " ".join(render.describe(proposal)))
+    assert members(proposal) == members(plan(found, **options, one_monitoring=False))
+
+
+def test_explicit_choice_of_monitoring_wins():
+    assert cloud(plan(three(), one_monitoring="false"))["one_monitoring"] is False
+    assert cloud(plan(three(facts={"memory_mb": 12000}), one_monitoring="true"))["one_monitoring"] is True
+    assert "has 10000 MiB of memory" in refusal(three(facts={"memory_mb": 10000}), one_monitoring=True)
+
+
+def test_receiver_of_alerts_implies_monitoring_and_its_memory():
+    found = three(facts={"memory_mb": 32000}, disks=[disk(f"d{n}") for n in range(12)])
+    proposal = plan(found, one_alert_webhook="https://hooks.example.org/secret")
+    assert len(members(proposal)["one1"]["one_ceph_disks"]) == 6
+    shown = " ".join(render.describe(proposal))
+    assert "Monitoring is on" in shown and "For alerts" not in shown
 
 
 @pytest.mark.parametrize(
