@@ -286,3 +286,18 @@ def test_drained_server_is_removed_from_all_backends(balancer: Balancer) -> None
     balancer.proxy.execute("set server api/fe1 state ready")
     balancer.wait_for_leaders("fe1")
     assert balancer.request("flow", "x") == Response(200, balancer.request("flow", "x").body, "fe1")
+
+
+@pytest.mark.parametrize("web", ["sunstone", "fireedge"])
+def test_status_page_without_monitoring_says_how_to_get_it(tmp_path: Path, web: str) -> None:
+    def get(path: str) -> tuple[int, bool]:
+        client = http.client.HTTPSConnection(ADDRESS, balancer.ports["web"], context=balancer.proxy.context())
+        with contextlib.closing(client):
+            client.request("GET", path)
+            response = client.getresponse()
+            return response.status, b"one_monitoring: true" in response.read()
+
+    with running_balancer(tmp_path, __balancer_web=web) as balancer:
+        assert get("/status") == get("/status/") == (404, True)
+        # No web host runs.
+        assert get("/") == get("/statuses") == (503, False)
