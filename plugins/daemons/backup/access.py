@@ -8,12 +8,13 @@ from __future__ import annotations
 import contextlib
 import os
 import re
-import socket
+import shlex
 from collections.abc import Iterator
 
+from ...module_utils._backup.advice import FULL, advise_connection, find_lack_of_space, find_port
 from ...module_utils._backup.location import S3, S3_EXAMPLE
 from ...module_utils._network.proxy import RUNNER
-from ..lib.cloud.system import CONNECT_S, SSH, CloudError, Command, UnresponsiveError, run
+from ..lib.cloud.system import SSH, CloudError, Command, UnresponsiveError, probe_port, run
 from .config import SERVER, Config
 
 NEEDS_SHELL = (
@@ -22,6 +23,11 @@ NEEDS_SHELL = (
 )
 # The first pattern that matches an error gives its remedy.
 _SFTP_REMEDIES = {
+    "Host key verification failed": (
+        "{host} shows another host key than before. If it was not reinstalled, another machine has its address. If it "
+        "was, update any entry in /etc/ssh/ssh_known_hosts, and run on every front-end and node: "
+        "sudo -u oneadmin ssh-keygen -R {known_as}"
+    ),
     # restic takes what nologin or a profile prints for the length of a packet.
     "packet too long": NEEDS_SHELL,
     "subsystem request failed": "Enable SFTP on {host}",
@@ -66,16 +72,8 @@ def _probe_sftp() -> str:
 
 
 def _probe_s3(config: Config) -> str:
-    location = config.location
     # Behind a proxy, a direct connection proves nothing.
-    if os.path.exists(RUNNER):
-        return ""
-    port = location.port or (80 if location.scheme == "http" else 443)
-    try:
-        socket.create_connection((location.host, port), CONNECT_S).close()
-    except (OSError, UnicodeError) as error:
-        return f"cannot connect to {location.host} port {port}: {getattr(error, 'strerror', None) or error}"
-    return ""
+    return "" if os.path.exists(RUNNER) else probe_port(config.location.host, find_port(config.location))
 
 
 def advise_key(config: Config) -> str:
@@ -93,9 +91,14 @@ def explain(config: Config, error: str) -> str:
             f"{location.host} rejects the cloud's SSH key. If it accepted the key before, check one_backup_password, "
             f"from which it is derived. Otherwise, {advise_key(config)}"
         )
+    if "proxyconnect" in error:
+        return f"{message}. Check one_http_proxy, which this host cannot reach"
+    if remedy := advise_connection(location, error) or (find_lack_of_space(error) and FULL):
+        return f"{message}. {remedy}"
+    known_as = shlex.quote(location.host if location.port in (0, 22) else f"[{location.host}]:{location.port}")
     for pattern, remedy in (_S3_REMEDIES if location.kind == S3 else _SFTP_REMEDIES).items():
         if re.search(pattern, error, re.IGNORECASE):
-            return f"{message}. {remedy.format(user=location.user, host=location.host)}"
+            return f"{message}. {remedy.format(user=location.user, host=location.host, known_as=known_as)}"
     if location.kind == S3 and re.search(r"\.s3[.-]", location.host):
         return f"{message}. If the host name includes the bucket, {S3_EXAMPLE}"
     return message

@@ -11,6 +11,7 @@ from collections.abc import Iterator
 from dataclasses import replace
 
 from ...module_utils._api.client import CallError
+from ...module_utils._backup.advice import find_lack_of_space
 from ...module_utils._backup.schedule import last_start
 from ..lib.cloud import uefi
 from ..lib.cloud.model import FULL, INCREMENT, Vm
@@ -237,7 +238,8 @@ class Run:
             yield
         except TransferError as failure:
             # The VM's own error has the driver's whole script, which is not for an attribute that all users can read.
-            error = f"The backup of VM {vm} failed: see its log"
+            lack = find_lack_of_space(failure.output)
+            error = f"The backup of VM {vm} failed{f' ({lack})' if lack else ''}: see its log"
             self._diagnose(failure.output)
         except CloudError as refusal:
             error = f"VM {vm} was not backed up: {refusal}"

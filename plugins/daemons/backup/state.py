@@ -9,6 +9,7 @@ from collections.abc import Sequence
 from dataclasses import asdict, dataclass, fields
 from urllib.parse import parse_qsl, urlencode
 
+from ...module_utils._backup.advice import FULL, find_lack_of_space
 from ...module_utils._backup.schedule import last_start
 from ...module_utils._punctuation import ends_in_literal
 
@@ -71,7 +72,9 @@ class State:
     @property
     def error(self) -> str:
         """What has failed in the last runs."""
-        errors = dict.fromkeys(filter(None, (self.control_error, self.vms_error)))
+        both = self.control_error, self.vms_error
+        advice = FULL if any(map(find_lack_of_space, both)) and FULL not in "".join(both) else ""
+        errors = dict.fromkeys(filter(None, (*both, advice)))
         return ". ".join(sorted(errors, key=ends_in_literal))
 
 

@@ -11,6 +11,7 @@ from dataclasses import astuple, dataclass, fields
 from typing import TypeVar
 from urllib.parse import parse_qsl, urlencode
 
+from ...module_utils._backup.advice import find_lack_of_space
 from ...module_utils._backup.schedule import DAY_S
 from ..lib.cloud.model import LOCKED, Image, Vm
 from ..lib.cloud.system import MIB
@@ -35,10 +36,6 @@ PACK, MAX_PARTS = 16 * MIB, 256
 CYCLE, SMALL = 32, 2**30
 # The path of an image that `oneimage restore` creates.
 _DISK_URL = re.compile(r"restic(?:\+rbd)?://\d+/(?P<job>\d{,10})/.*/(?P<vm>\d{1,10})/backup/[^/]+")
-# How restic reports a full SFTP server or bucket. Other programs capitalize "No space left" and "Disk quota".
-_NO_SPACE = re.compile(
-    r"no space left on device|(disk|Bucket) quota exceeded|QuotaExceeded|SSH_FX_FAILURE|minimum free (disk|drive)"
-)
 
 
 @dataclass(frozen=True)
@@ -129,7 +126,7 @@ def is_prune_due(record: Pruning, now: float, *, uploading: bool, make_room: boo
 
 def needs_room(error: str, records: Iterable[Pruning], keep_days: float) -> bool:
     """Return whether a prune may fix a failure: the repository is full, or an operator has lowered the retention."""
-    return bool(_NO_SPACE.search(error)) or any(int(keep_days * DAY_S) < record.keep_s for record in records)
+    return bool(find_lack_of_space(error)) or any(int(keep_days * DAY_S) < record.keep_s for record in records)
 
 
 def size_next_pass(last: int, seconds: float, limit: int) -> int:

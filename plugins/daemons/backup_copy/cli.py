@@ -15,10 +15,11 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field
 from pathlib import Path
 
+from ...module_utils._backup.advice import advise_connection, find_port
 from ...module_utils._backup.location import SFTP, parse_location
 from ...module_utils._punctuation import end_sentence
 from ..lib.cloud import rclone
-from ..lib.cloud.system import CloudError, Command, run
+from ..lib.cloud.system import CloudError, Command, probe_port, run
 from .remote import ChangedError, Remote
 from .store import Store
 
@@ -47,10 +48,32 @@ def connect(config: Config) -> Remote:
     if location.kind == SFTP:
         known = Path(config.directory, f".known_hosts-{location.authority}")
         if not known.exists() or not known.stat().st_size:
+            # ssh-keyscan does not say why it fails.
+            if error := probe_port(location.host, find_port(location)):
+                raise CloudError(f"Cannot open {config.repository}: {error}")
             scan = ["ssh-keyscan", "-T", "20", "-p", environment["RCLONE_SFTP_PORT"], location.host]
             known.write_bytes(run(Command(scan, title=f"Connecting to {location.authority}")))
         environment.update(RCLONE_SFTP_KEY_FILE=str(SETTINGS / "ssh_key"), RCLONE_SFTP_KNOWN_HOSTS_FILE=str(known))
     return Remote(rclone.locate(location), environment, config.bandwidth_mbit * 10**6 // 8 // 1024)
+
+
+def explain(config: Config, error: str) -> str:
+    """Add the remedy to an error of the repository's server."""
+    location = parse_location(config.repository)
+    if "knownhosts: key" in error:
+        remedy = (
+            f"{location.host} shows another host key than before. If it was not reinstalled, another machine has its "
+            f"address. If it was, delete .known_hosts-{location.authority} in {config.directory}"
+        )
+    elif "unable to authenticate" in error:
+        remedy = (
+            f"{location.host} rejects the cloud's SSH key. If one_backup_password has changed, run "
+            f"nebula.ha.backup_copy. Otherwise, add the output of `ssh-keygen -y -f {SETTINGS}/ssh_key` to "
+            f"~{location.user}/.ssh/authorized_keys there"
+        )
+    else:
+        remedy = advise_connection(location, error)
+    return f"{error}. {remedy}" if remedy else error
 
 
 def pull(config: Config, store: Store, remote: Remote, now: float) -> str:
@@ -89,9 +112,12 @@ def _execute(config: Config, options: argparse.Namespace) -> str:
             fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
         except BlockingIOError:
             raise CloudError("A pull or push is running. To end a pull: systemctl stop nebula-backup-copy") from None
-        if options.command == "pull":
-            return pull(config, store, connect(config), time.time())
-        store.push(connect(config), name := Path(options.generation.strip()).name)
+        try:
+            if options.command == "pull":
+                return pull(config, store, connect(config), time.time())
+            store.push(connect(config), name := Path(options.generation.strip()).name)
+        except CloudError as error:
+            raise CloudError(explain(config, str(error))) from None
         return f"{config.repository} now holds generation {name}."
 
 

@@ -9,6 +9,7 @@ import contextlib
 import os
 import pwd
 import shlex
+import socket
 import subprocess
 import tempfile
 import time
@@ -177,6 +178,15 @@ def is_reachable(host: str) -> bool:
     except CloudError:
         return False
     return True
+
+
+def probe_port(host: str, port: int) -> str:
+    """Return why a TCP connection fails, or an empty string."""
+    try:
+        socket.create_connection((host, port), CONNECT_S).close()
+    except (OSError, UnicodeError) as error:
+        return f"cannot connect to {host} port {port}: {getattr(error, 'strerror', None) or error}"
+    return ""
 
 
 def spare_mb(host: str, path: str) -> int:

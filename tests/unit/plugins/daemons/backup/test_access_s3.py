@@ -113,7 +113,8 @@ def test_unreachable_server_is_reported_without_restics_retries():
         closed.bind(("127.0.0.1", 0))
         config = replace(CONFIG, repository=f"s3:http://127.0.0.1:{closed.getsockname()[1]}/backups")
         with pytest.raises(
-            system.UnresponsiveError, match=r"cannot connect to 127\.0\.0\.1 port \d+: Connection refused$"
+            system.UnresponsiveError,
+            match=r"127\.0\.0\.1 port \d+: Connection refused\. .* start its S3 server",
         ):
             open_repository(config, create=True)
 

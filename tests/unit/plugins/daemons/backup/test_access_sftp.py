@@ -2,6 +2,7 @@
 
 import os
 import re
+import shlex
 import subprocess
 from dataclasses import replace
 from pathlib import Path
@@ -9,7 +10,7 @@ from types import SimpleNamespace
 
 import pytest
 from ansible_collections.nebula.ha.plugins.daemons.backup import commands, datastore
-from ansible_collections.nebula.ha.plugins.daemons.backup.access import explained_errors
+from ansible_collections.nebula.ha.plugins.daemons.backup.access import explain, explained_errors
 from ansible_collections.nebula.ha.plugins.daemons.backup.backup_run import open_repository
 from ansible_collections.nebula.ha.plugins.daemons.backup.config import Config
 from ansible_collections.nebula.ha.plugins.daemons.lib.cloud import system
@@ -89,6 +90,51 @@ def test_refused_connection_shows_the_key_only_for_a_new_sftp_repository(
     with pytest.raises(CloudError, match="Connection refused") as caught:
         list(commands.check(config))
     assert str(caught.value).endswith("~backup/.ssh/authorized_keys there: the-public-key") == shown
+    assert re.search(r"refused\. Nothing accepts connections on port \d+", str(caught.value))
+
+
+def test_changed_host_key_gets_the_command_that_forgets_the_old_one(server, tmp_path):
+    port = re.findall(r"Port (\d+)", (tmp_path / "config").read_text())[0]
+    known = tmp_path / "known_hosts"
+    known.write_text(f"[127.0.0.1]:{port} {(tmp_path / 'key.pub').read_text()}")
+    with pytest.raises(CloudError, match="another host key") as caught:
+        open_repository(replace(CONFIG, repository=f"sftp://backup@127.0.0.1:{port}//srv"), create=False)
+    assert "authorized_keys" not in str(caught.value)
+    command = str(caught.value).rpartition("sudo -u oneadmin ")[2]
+    subprocess.run([*shlex.split(command), "-f", known], check=True)
+    assert "rejects the cloud's SSH key" in fail_to_open()
+
+
+@pytest.mark.parametrize(
+    ("error", "remedy"),
+    [
+        ("ssh: connect to host nas port 22: Connection refused", "port 22 of nas: start its SSH server"),
+        ("ssh: connect to host nas port 22: Connection timed out", "Check that nas is up"),
+        ("Connection timed out during banner exchange", "Check that nas is up"),
+        ("ssh: connect to host nas port 22: No route to host", "Check that nas is up"),
+        ("ssh: Could not resolve hostname nas: Name or service not known", "The name nas does not resolve"),
+        ("kex_exchange_identification: read: Connection reset by peer", "has not banned this host"),
+        ("restic init failed: sftp: no space left on device", "If the repository is full"),
+    ],
+)
+def test_each_failure_gets_its_own_remedy_and_none_about_keys(error, remedy):
+    explained = explain(CONFIG, error)
+    assert remedy in explained and "key" not in explained.partition(error)[2]
+
+
+@pytest.mark.parametrize(
+    ("errors", "count"),
+    [
+        (("restic backup failed: sftp: no space left on device", "VM a (1) failed (SSH_FX_FAILURE): see its log"), 1),
+        ((explain(CONFIG, "no space left on device"), ""), 1),
+        (("restic backup failed: write /tmp/restic-temp-pack-1: no space left on device", ""), 0),
+        (("", "The backup of VM a (1) failed: see its log"), 0),
+    ],
+    ids=["both parts", "at opening", "local disk", "other cause"],
+)
+def test_run_advises_once_on_a_full_repository(errors, count):
+    state = commands.State(control_error=errors[0], vms_error=errors[1])
+    assert state.error.count("If the repository is full") == count
 
 
 def test_restic_error_is_reported_unchanged_if_the_sftp_login_works(server, tmp_path):
