@@ -100,3 +100,9 @@ def read_groups(user: str, secret: str) -> frozenset[int]:
         if token.findtext("TOKEN") == secret and (scope := int(token.findtext("EGID") or -1)) >= 0:
             return groups & {scope}
     return groups
+
+
+def is_expiring_token(user: ElementTree.Element, secret: str) -> bool:
+    """Return whether the secret that oned has accepted is a login token with an expiry."""
+    tokens = (token for token in user.iterfind("LOGIN_TOKEN") if token.findtext("TOKEN") == secret)
+    return any(token.findtext("EXPIRATION_TIME", "-1") != "-1" for token in tokens)

@@ -23,9 +23,9 @@ from ...module_utils._api.client import MERGE
 from ...module_utils._api.token_passwords import new_token_password
 from ...module_utils._api.xml_names import without_namespaces
 from ..lib.user_input import calls, ciphertext
-from ..lib.user_input.calls import AUTHENTICATION, Call, Refusal
+from ..lib.user_input.calls import AUTHENTICATION, AUTHORIZATION, Call, Refusal
 from ..lib.user_input.schema import SchemaFile
-from . import references, responses, rules, vlans
+from . import references, responses, rules, viewers, vlans
 from .accounts import SERVICE_ACCOUNT, Directory, ServerSession, read_groups
 from .imports import Imports
 from .inspection import Inspection
@@ -57,6 +57,11 @@ class Client(NamedTuple):
         """Whether OneFlow calls. Its clients' credentials have passed the gate before."""
         return self.is_service and self.via == "oneflow"
 
+    @property
+    def is_web_login(self) -> bool:
+        """Whether the web interface passes on what a user has typed, to start a session of its own."""
+        return self.via == "web" and not self.is_service
+
 
 class Caller(NamedTuple):
     """An admitted session. oned has yet to authenticate it."""
@@ -82,6 +87,8 @@ class Admitted:
     keeps_vlans: bool = False
     # The web interface reads hosts, clusters and the configuration with its own account, and shows them to any user.
     is_for_anybody: bool = False
+    # The call has oneadmin's session in place of a viewer's.
+    is_for_viewer: bool = False
 
     async def find_retry(self, start: bytes) -> Admitted | None:
         """Return what to forward instead, if oned has wrongly refused the call. The locks are still held."""
@@ -93,6 +100,8 @@ class Admitted:
         await self.locks.aclose()
         if not calls.has_succeeded(start):
             return None
+        if self.is_for_viewer:
+            return viewers.Redactor()
         if self.call.method == "one.user.allocate" and isinstance(user := calls.read_result(start).value, int):
             await self._replace_token_password(user)
         if self.call.method == responses.CONFIGURATION:
@@ -112,6 +121,20 @@ class Admitted:
 
     async def _may_see_secrets(self) -> bool:
         return not self.is_for_anybody and await self.lookups.is_administrator()
+
+
+class Recent:
+    """A set that is emptied regularly, so that a changed account is noticed."""
+
+    def __init__(self) -> None:
+        self._items: set[int] = set()
+        self._since = -math.inf
+
+    def read(self) -> set[int]:
+        """Return the current set. What is added to an earlier one is forgotten."""
+        if time.monotonic() - self._since > ADMISSION_AGE_S:
+            self._items, self._since = set(), time.monotonic()
+        return self._items
 
 
 class Admission:
@@ -134,9 +157,8 @@ class Admission:
         self._allow_list, self._is_enforced, self._unlisted = allow_list, is_enforced, 0
         self._oned, self._auth_file, self._keeps_vlans = oned, auth_file, keeps_vlans
         self._leader, self._own_addresses = leader or oned, own_addresses
-        # The hashes of the sessions that need no second factor, and since when they are collected.
-        self._sufficient: set[int] = set()
-        self._sufficient_since = -math.inf
+        # The hashes of the sessions that need no second factor, and of the users who are no viewers.
+        self._sufficient, self._no_viewers = Recent(), Recent()
         self._schema, self._objects_per_user, self._locks = SchemaFile(oned_conf), objects_per_user, Locks()
         self._declared = {
             name: [ipaddress.ip_network(source, strict=False) for source in declared[name]] for name in declared
@@ -183,9 +205,7 @@ class Admission:
         is_ours = caller.user == "oneadmin" and client.address in self._own_addresses
         if is_ours or client.is_service or client.via == "web" or caller.account or not caller.user:
             return
-        if time.monotonic() - self._sufficient_since > ADMISSION_AGE_S:
-            self._sufficient, self._sufficient_since = set(), time.monotonic()
-        if hash(caller.session) not in (sufficient := self._sufficient):
+        if hash(caller.session) not in (sufficient := self._sufficient.read()):
             if (await lookups.read_account()).needs_token:
                 raise Refusal(
                     "The account has a second factor. Create a login token in the web interface's settings, "
@@ -194,11 +214,28 @@ class Admission:
                 )
             sufficient.add(hash(caller.session))
 
+    async def is_viewer(self, client: Client, caller: Caller, lookups: Lookups) -> bool:
+        """Return whether the gate reads for a caller. OneFlow and OneGate act for owners, with the owners' rights."""
+        if caller.user in ("", "oneadmin", SERVICE_ACCOUNT) or (client.is_service and client.via != "web"):
+            return False
+        if hash(caller.user) not in (no_viewers := self._no_viewers.read()):
+            if (await lookups.read_account()).is_viewer:
+                return True
+            no_viewers.add(hash(caller.user))
+        return False
+
     @contextlib.asynccontextmanager
     async def admit_call(self, client: Client, caller: Caller, call: Call) -> AsyncIterator[Admitted]:
         """Yield the call to forward, or raise Refusal."""
         lookups = self.prepare_lookups(client, caller)
         await self.check_second_factor(client, caller, lookups)
+        await _check_expiring_token(client, call, lookups)
+        if await self.is_viewer(client, caller, lookups):
+            account = await lookups.read_account()
+            if not viewers.is_own_call(call, caller.user, account):
+                read = viewers.prepare_read(call, account, lookups.read_oneadmin_session())
+                yield Admitted(read, lookups, contextlib.AsyncExitStack(), is_for_viewer=True)
+                return
         schema, screening = self._schema.read(), Screening(self._allow_list, self._is_enforced, lookups)
         call = await self._apply_rules(caller, call, lookups)
         await screening.check_method(call, client.is_oneflow)
@@ -325,3 +362,19 @@ class Admission:
     async def _refresh_directory(self) -> None:
         with contextlib.suppress(NotForwarded, Refusal):
             await self._read_directory(STATUS_AGE_S)
+
+
+async def _check_expiring_token(client: Client, call: Call, lookups: Lookups) -> None:
+    """Keep a login token from outlasting its expiry. An administrator's could simply create an account."""
+    if client.is_web_login:
+        action = "log in to the web interface"
+    elif call.method == "one.user.login" and call.number(3):
+        action = "create another token"
+    elif call.method == "one.user.passwd" and call.number(1) in (SELF, (await lookups.read_account()).number):
+        action = "change its account's password"
+    else:
+        return
+    account = await lookups.read_account()
+    if account.has_expiring_token and not account.is_administrator:
+        message = f"Not authorized. A login token with an expiry cannot {action}. Use the password."
+        raise Refusal(message, AUTHORIZATION)

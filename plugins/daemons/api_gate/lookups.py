@@ -10,10 +10,11 @@ from pathlib import Path
 from typing import NamedTuple
 from xml.etree.ElementTree import Element
 
+from ...module_utils._resources.viewer_group import is_viewer
 from ..lib.second_factor import needs_token
 from ..lib.user_input import documents
 from ..lib.user_input.calls import AUTHENTICATION, AUTHORIZATION, NOT_FOUND, Refusal
-from .accounts import ADMIN_GROUP, read_groups
+from .accounts import ADMIN_GROUP, is_expiring_token, read_groups
 from .upstream import Upstream
 
 SELF = -1
@@ -30,6 +31,8 @@ class Account(NamedTuple):
     needs_token: bool
     # The group of the objects that the session creates.
     group: int
+    is_viewer: bool = False
+    has_expiring_token: bool = False
 
 
 class Stored(NamedTuple):
@@ -63,7 +66,15 @@ class Lookups:
             number, primary = int(document.findtext("ID", "")), int(document.findtext("GID") or 0)
             if (group := self._group) is None:
                 group = primary if primary in groups else min(groups, default=primary)
-            self._account = Account(number, groups, is_administrator, needs_token(document, secret), group)
+            self._account = Account(
+                number,
+                groups,
+                is_administrator,
+                needs_token(document, secret),
+                group,
+                is_viewer(document),
+                is_expiring_token(document, secret),
+            )
             self._is_authenticated = True
         return self._account
 

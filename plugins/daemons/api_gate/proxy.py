@@ -18,12 +18,12 @@ from aiohttp import web
 
 from ..lib.user_input import calls
 from ..lib.user_input.calls import Call, Refusal
-from . import oneflow
+from . import oneflow, viewers
 from .admission import Admission, Admitted, Caller, Client
 from .arrivals import BODY_S, Arrivals
 from .audit import MIB, UNLISTED, AuditLog, Entry
 from .changes import Changes
-from .responses import Filter
+from .responses import Filter, Rewriter
 from .throttle import RefusalPace
 from .turns import Lane, Overload, Turns
 from .upstream import ERRORS, NotForwarded, Upstream
@@ -185,18 +185,23 @@ class Proxy:
         caller = await self._admit_session(exchange)
         async with self.turns.take_for_parsing(exchange.client, exchange.size):
             oneflow.check_body(entry, body)
-        # As JSON, because Sinatra would consume a form.
-        headers = {"Content-Type": "application/json", **oneflow.write_session(caller.session)}
+        session, path, redactor = caller.session, request.path_qs, None
         async with self._turn(self.turns.flow, exchange, caller):
             lookups = self.admission.prepare_lookups(exchange.client, caller)
             await self.admission.check_second_factor(exchange.client, caller, lookups)
-            async with self.flow.send(request.method, "/" + request.path_qs.lstrip("/"), headers, body) as response:
+            if await self.admission.is_viewer(exchange.client, caller, lookups):
+                viewers.check_service_request(request.method, request.path)
+                session, path, body = lookups.read_oneadmin_session(), request.path, b""
+                redactor = Rewriter(viewers.redact_services)
+            # As JSON, because Sinatra would consume a form.
+            headers = {"Content-Type": "application/json", **oneflow.write_session(session)}
+            async with self.flow.send(request.method, "/" + path.lstrip("/"), headers, body) as response:
                 start = await _read_start(response)
                 # Health checks send no credentials.
                 if caller.session:
                     entry.add_result(oneflow.read_result(response.status, start))
                     self._record(exchange)
-                return await _relay(request, response, start)
+                return await _relay(request, response, start, redactor)
 
     async def _read_call(self, exchange: Exchange) -> Call:
         body = await self._read_body(exchange)

@@ -13,6 +13,7 @@ from xml.etree.ElementTree import Element
 from ..lib.user_input import calls, documents
 from ..lib.user_input.calls import Refusal
 from ..lib.user_input.ciphertext import Masker
+from .viewers import Redactor
 
 CONFIGURATION = "one.system.config"
 # The settings that say what a user may request. They include all that FireEdge, Sunstone and the CLI read for a user
@@ -38,7 +39,7 @@ class Rewriter:
         return self._rewrite(self._held) if is_last else b""
 
 
-Filter = Masker | Rewriter
+Filter = Masker | Redactor | Rewriter
 
 
 def keep_public_settings(response: bytes) -> bytes:

@@ -1,7 +1,7 @@
 # Copyright: Nebula HA contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The login of the status page: HTTP Basic, with the account of an OpenNebula administrator."""
+"""The login of the status page: HTTP Basic, with the account of an OpenNebula administrator or viewer."""
 
 from __future__ import annotations
 
@@ -17,6 +17,7 @@ import time
 from xml.etree import ElementTree
 
 from ...module_utils._api.client import CallError, Client, Errno, endpoint_url
+from ...module_utils._resources.viewer_group import is_viewer
 from ..lib.health.config import Config
 
 ADMINISTRATORS = "0"
@@ -73,7 +74,7 @@ class Logins:
         self._hashing = threading.Lock()
 
     def accepts(self, header: str, address: str) -> bool:
-        """Return whether a client's Authorization header is that of a member of the group oneadmin."""
+        """Return whether a client's Authorization header is that of a member of the group oneadmin, or a viewer."""
         session = parse_authorization(header)
         if not session:
             return False
@@ -84,7 +85,7 @@ class Logins:
             return True
         # Otherwise this cache would test any number of guesses.
         self._valid.pop(client, None)
-        if not self._is_oneadmin(session, fingerprint, address) and not self._is_administrator(session, address):
+        if not self._is_oneadmin(session, fingerprint, address) and not self._may_look(session, address):
             return False
         now = time.monotonic()
         current = {one: login for one, login in self._valid.copy().items() if login[1] > now}
@@ -109,7 +110,7 @@ class Logins:
             self._wrong[guess] = now + GUESS_S
         return False
 
-    def _is_administrator(self, session: str, address: str) -> bool:
+    def _may_look(self, session: str, address: str) -> bool:
         for name in sorted(self._config.frontends, key=lambda name: name != self._config.name):
             gate = endpoint_url(self._config.hosts[name]["address"], GATE_PORT)
             try:
@@ -118,5 +119,6 @@ class Logins:
                 if error.failure.errno in (Errno.AUTHENTICATION, Errno.AUTHORIZATION):
                     return False
             else:
-                return ADMINISTRATORS in (group.text for group in ElementTree.fromstring(user).findall("GROUPS/ID"))
+                document = ElementTree.fromstring(user)
+                return is_viewer(document) or ADMINISTRATORS in (group.text for group in document.findall("GROUPS/ID"))
         return False

@@ -17,6 +17,7 @@ from .account_pools import ALL, DEFAULT_VDC_ID, GROUP, ONE, THIS_ZONE, TYPES, US
 from .account_reader import ADMIN_GROUP, DEFAULT_VDC, GRANTS, GROUP_KEYS, USERS_GROUP, VM_QUOTA
 from .attributes import GNAME, Attributes, get_string, get_strings
 from .comparison import Resource
+from .viewer_group import VIEWER_GROUP
 
 _VM, _HOST, _DOCUMENT, _BACKUP_JOB = 1 << 36, 1 << 37, 1 << 46, 1 << 56
 _ID = ONE - 1
@@ -30,6 +31,7 @@ _VIEWS = {
     "GROUP_ADMIN_VIEWS": "groupadmin,user,cloud",
     "GROUP_ADMIN_DEFAULT_VIEW": "groupadmin",
 }
+_VIEWER_VIEWS = {"VIEWS": "admin", "DEFAULT_VIEW": "admin"}
 
 
 def complete_groups(groups: Mapping[str, Attributes], zone: Accounts) -> dict[str, Attributes]:
@@ -39,7 +41,7 @@ def complete_groups(groups: Mapping[str, Attributes], zone: Accounts) -> dict[st
     """
     completed = dict(groups)
     users = zone.groups.get(USERS_GROUP)
-    if users and set(groups) - {ADMIN_GROUP, USERS_GROUP}:
+    if users and set(groups) - {ADMIN_GROUP, USERS_GROUP, VIEWER_GROUP}:
         if _host_rule(users) in zone.rules or (_is_in_default_vdc(users, zone) and not users.members):
             completed.setdefault(USERS_GROUP, {})
     return {
@@ -50,6 +52,11 @@ def complete_groups(groups: Mapping[str, Attributes], zone: Accounts) -> dict[st
 
 def plan_group(found: Account, wanted: Attributes, zone: Accounts) -> Plan:
     """Plan what a group needs before it gets its first member."""
+    if found.name == VIEWER_GROUP:
+        wanted = {"FIREEDGE": [_VIEWER_VIEWS], "SUNSTONE": [_VIEWER_VIEWS], **wanted, DEFAULT_VDC: ["NO"]}
+        yield from _plan_vdc(found, wanted, zone)
+        yield from plan_attributes("group", found, wanted, GROUP_KEYS)
+        return
     if _is_tenant(found, wanted, zone):
         if _host_rule(found) not in zone.rules:
             yield _add_rule(_host_rule(found), "HOSTS", "all, for the scheduler")
@@ -64,7 +71,7 @@ def plan_group(found: Account, wanted: Attributes, zone: Accounts) -> Plan:
 
 def plan_access(found: Account, wanted: Attributes, zone: Accounts, catalog: Catalog) -> Plan:
     """Plan a group's rules. A group with members leaves the default VDC only once it has them."""
-    if found.name == ADMIN_GROUP:
+    if found.name in (ADMIN_GROUP, VIEWER_GROUP):
         return
     for key in GRANTS:
         resources = catalog.get(key.lower(), {})

@@ -14,6 +14,7 @@ from .._inventory.errors import InvalidValueError
 from .attributes import Attributes, Value, Vector
 from .reader import NAME, combine_errors, declared
 from .values import read_value
+from .viewer_group import VIEWER_GROUP
 
 ADMINS, DEFAULT_VDC = "ADMINS", "DEFAULT_VDC"
 GROUPS, PASSWORD, ENABLED = "GROUPS", "PASSWORD", "ENABLED"
@@ -63,6 +64,8 @@ def declared_users(value: Any) -> dict[str, Attributes]:
 def _check_group(name: str, group: Attributes) -> None:
     if name == ADMIN_GROUP and (keys := [key for key in group if key in GROUP_KEYS]):
         raise InvalidValueError(f"{name} has {', '.join(keys)}, but its members may do everything", "remove that")
+    if name == VIEWER_GROUP and (keys := [key for key in group if key in GROUP_KEYS]):
+        raise InvalidValueError(f"{name} has {', '.join(keys)}, but its members may only read", "remove that")
 
 
 def _check_user(name: str, user: Attributes) -> None:
@@ -70,6 +73,8 @@ def _check_user(name: str, user: Attributes) -> None:
         raise InvalidValueError(f"{name} is an account of the cloud itself", "choose another name")
     if user.get(GROUPS) == []:
         raise InvalidValueError(f"{GROUPS} of {name} is empty", "name at least one group")
+    if VIEWER_GROUP in user.get(GROUPS, ()) and len(user[GROUPS]) > 1:
+        raise InvalidValueError(f"{name} is in {VIEWER_GROUP} and in another group", "use a separate user for each")
 
 
 def _read_accounts(

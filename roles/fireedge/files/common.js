@@ -66,10 +66,11 @@ const readObject = async (request, kind, id, given) => {
   return { status: answer.statusCode, data: answer.statusCode === 200 ? JSON.parse(body).data : undefined }
 }
 
+/** Like readObject. What the API gate shows a viewer gives no access to the VM's log and consoles. */
 const readVm = async (request, id, given = request.headers) => {
   const { status, data } = await readObject(request, 'vm', id, given)
 
-  return { status, vm: data?.VM }
+  return { status, vm: data?.VM?.NEBULA_HA_REDACTED ? undefined : data?.VM }
 }
 
 // FireEdge loads its libraries before it listens. One that a release has replaced or bundled cannot be wrapped.

@@ -57,6 +57,15 @@ def has_password(user, password):
     return user.password == hashlib.sha256(password.encode()).hexdigest()
 
 
+def test_viewer_group_gets_views_but_no_rule_and_leaves_users_alone(converge, zone):
+    rules = set(zone.rules.values())
+    viewer = {"GROUPS": "nebula-ha-viewers", "PASSWORD": "first-secret"}
+    result = converge(groups={"nebula-ha-viewers": {}}, users={"carol": viewer})
+    assert set(zone.rules.values()) == rules
+    assert USERS in zone.default_vdc and RED not in zone.default_vdc
+    assert "DEFAULT_VIEW" in str(result["diff"])
+
+
 def test_new_group_gets_only_its_networks_and_no_backup_datastore(converge, zone):
     datastores = {"theirs": {"TYPE": "IMAGE_DS", "GNAME": "users"}}
     assert converge(**TENANT, datastores=datastores)["warnings"] == []

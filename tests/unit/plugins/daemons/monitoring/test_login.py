@@ -21,6 +21,7 @@ from tests.unit.plugins.daemons.monitoring.timeline import configure
 
 LOOPBACK, CLIENT, OTHER = "127.0.0.1", "192.0.2.7", "192.0.2.8"
 ONEADMIN, ADMIN, TENANT = "oneadmin:right", "anna:right", "tom:right"
+GROUP_NAMES = {"0": "oneadmin", "1": "users", "100": "nebula-ha-viewers", "101": "viewers"}
 
 
 class Gate(BaseHTTPRequestHandler):
@@ -31,7 +32,8 @@ class Gate(BaseHTTPRequestHandler):
             self.server.holding.set()
             self.server.release.wait()
         group = self.server.groups.get(session)
-        reply = [True, f"<USER><GROUPS><ID>{group}</ID></GROUPS></USER>"] if group else [False, "no", self.server.errno]
+        user = f"<USER><GNAME>{GROUP_NAMES.get(group)}</GNAME><GROUPS><ID>{group}</ID></GROUPS></USER>"
+        reply = [True, user] if group else [False, "no", self.server.errno]
         body = xmlrpc.client.dumps((reply,), methodresponse=True).encode()
         self.send_response_only(200)
         self.send_header("Content-Length", str(len(body)))
@@ -80,6 +82,11 @@ def test_gate_gets_the_clients_address_and_its_refusal_is_final(errno, asked, op
     gate.errno = errno
     assert list(map(opens, (ADMIN, ADMIN, TENANT, "oneadmin:wrong", ONEADMIN))) == [True, True, False, False, True]
     assert gate.calls == [(ADMIN, CLIENT), (TENANT, CLIENT), *[("oneadmin:wrong", CLIENT)] * asked]
+
+
+def test_viewer_opens_the_page(opens, gate):
+    gate.groups |= {"carol:right": "100", "dave:right": "101"}
+    assert (opens("carol:right"), opens("dave:right")) == (True, False)
 
 
 def test_without_a_gate_guessing_stops_only_that_address_for_a_while(opens, monkeypatch):
