@@ -11,11 +11,12 @@ from collections.abc import Iterator
 
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula.overrides import Address
 from ansible_collections.nebula.ha.plugins.module_utils._resources.attributes import Attributes, get_vectors
+from ansible_collections.nebula.ha.plugins.module_utils._resources.viewer_group import VIEWER_GROUP
 
 from .cloud import Cloud
 from .findings import Finding
 from .spelling import find_similar_key
-from .vocabulary import FLAGS, INTEGERS, RESOURCES, SETTINGS, SYNONYMS, Keys
+from .vocabulary import ACCOUNTS, FLAGS, INTEGERS, RESOURCES, SETTINGS, SYNONYMS, Keys
 
 # The packaged value of ipset_maxelem in OpenNebulaNetwork.conf.
 _IPSET_SIZE = 65536
@@ -68,7 +69,7 @@ def _advise_integer(path: str, value: str) -> str:
 
 
 def warn_about_attributes(cloud: Cloud) -> Iterator[str]:
-    """Warn about keys that resemble a known one. They are not refused, because any name may be deliberate."""
+    """Warn about keys that resemble a known one, and any unknown key of an account. A name may be deliberate."""
     for variable, keys in SETTINGS.items():
         given = (Address.parse(path) for path, value in cloud.values.get(variable, {}).items() if value is not None)
         for vector, key in dict.fromkeys(pair for one in given for pair in (("", one.name), (one.name, one.key))):
@@ -78,12 +79,13 @@ def warn_about_attributes(cloud: Cloud) -> Iterator[str]:
                 yield f"{variable} has {f'{vector}/{key}'.lstrip('/')}, which OpenNebula does not read there; {fix}."
     # Such as the names in INHERIT_VNET_ATTR.
     configured = set(cloud.values.get("one_oned_settings", {}).values())
+    used = set(re.findall(r"\$USER\[\s*(\w+)", str(cloud.values.get("one_templates", {})).upper()))
     for variable, keys in RESOURCES.items():
         for name, resource in cloud.values.get(variable, {}).items():
-            deliberate = configured | _list_referenced(resource)
+            deliberate = configured | _list_referenced(resource) | (used if variable == "one_users" else set())
             nested = [(vector, key) for vector in resource for one in get_vectors(resource, vector) for key in one]
             for vector, key in dict.fromkeys([*(("", key) for key in resource), *nested]):
-                if key not in deliberate and (fix := _suggest(keys, vector, key)):
+                if key not in deliberate and (fix := _suggest(keys, vector, key) or _advise(variable, vector, key)):
                     path = f"{vector}/{key}".lstrip("/")
                     yield f"{variable}: {path} of {name} is only a free attribute. Unless you intend that, {fix}."
             for vector in keys.keys() & resource.keys() - deliberate:
@@ -108,6 +110,17 @@ def _suggest(keys: Keys, vector: str, key: str) -> str:
     synonym = next((name for name, words in SYNONYMS.items() if key in words and name in keys[vector]), "")
     meant = synonym or find_similar_key(key, keys[vector])
     return f"write {meant}" if meant else ""
+
+
+def _advise(variable: str, vector: str, key: str) -> str:
+    """Return the fix for any other key of an account that OpenNebula ignores. It may be meant as a restriction."""
+    keys = ACCOUNTS.get(variable, {})
+    if vector not in keys or key in keys[vector]:
+        return ""
+    if re.search("READ|VIEWER|AUDIT", key):
+        return f"remove it, and give read-only users GROUPS: [{VIEWER_GROUP}]"
+    others = [other for other in ACCOUNTS if key in ACCOUNTS[other][vector]]
+    return f"move it to {others[0]}" if others else "remove it, or write a note as DESCRIPTION"
 
 
 def warn_about_port_ranges(cloud: Cloud) -> Iterator[str]:

@@ -10,6 +10,8 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
+from ansible_collections.nebula.ha.plugins.module_utils._resources.account_reader import GROUP_KEYS, USER_KEYS
+
 Keys = Mapping[str, frozenset[str]]
 
 
@@ -52,13 +54,16 @@ _DEVICES = {
 }
 _OPERATIONS = "VM_USE_OPERATIONS VM_MANAGE_OPERATIONS VM_ADMIN_OPERATIONS"
 _ACCOUNT_DEFAULTS = "DEFAULT_IMAGE_PERSISTENT DEFAULT_IMAGE_PERSISTENT_NEW API_LIST_ORDER"
-_ACCOUNT = _table(
-    f"{_OPERATIONS} SSH_PUBLIC_KEY UMASK FIREEDGE SUNSTONE QUOTA VM_QUOTA DATASTORE_QUOTA NETWORK_QUOTA",
-    OPENNEBULA=_ACCOUNT_DEFAULTS,
-)
+_ACCOUNT = f"{_OPERATIONS} DESCRIPTION LABELS FIREEDGE SUNSTONE VM_QUOTA"
+# These are complete, except for the keys of FIREEDGE and SUNSTONE.
+ACCOUNTS: Mapping[str, Keys] = {
+    "one_groups": _table(f"{_ACCOUNT} {' '.join(GROUP_KEYS)} GROUP_DN SAML_GROUP", OPENNEBULA=_ACCOUNT_DEFAULTS),
+    "one_users": _table(
+        f"{_ACCOUNT} {' '.join(USER_KEYS)} SSH_PUBLIC_KEY TOKEN_PASSWORD UMASK", OPENNEBULA=_ACCOUNT_DEFAULTS
+    ),
+}
 RESOURCES: Mapping[str, Keys] = {
-    "one_groups": _ACCOUNT,
-    "one_users": _ACCOUNT,
+    **ACCOUNTS,
     "one_security_groups": _table(f"{_COMMON} RULE"),
     "one_vm_groups": _table(f"{_COMMON} ROLE AFFINED ANTI_AFFINED NEBULA_HA_STRICT"),
     "one_images": _table(f"{_COMMON} {_DISK} PATH MD5 SHA1 NEBULA_HA_BACKUP"),

@@ -2,9 +2,11 @@
 """Resources and settings as people type them: each mistake is named, and its advice works."""
 
 import random
+import re
 from pathlib import Path
 
 import pytest
+import yaml
 from ansible.parsing.dataloader import DataLoader
 from ansible_collections.nebula.ha.plugins.action.preflight_inventory import open_typed_text
 from ansible_collections.nebula.ha.plugins.module_utils._opennebula import oned_conf
@@ -16,7 +18,12 @@ ROOT = Path(__file__).resolve().parents[5]
 RULE = "one_security_groups: {web: {RULE: {RULE_TYPE: inbound, PROTOCOL: %s}}}"
 TCP = RULE % "TCP, %s"
 ONED, MONITORD, KVM = (f"one_{name}_settings: {{%s}}" for name in ("oned", "monitord", "kvm"))
-GROUP, NETWORK, TEMPLATE = (f"one_{kind}: {{own: {{%s}}}}" for kind in ("groups", "networks", "templates"))
+GROUP, USER, NETWORK, TEMPLATE = (
+    f"one_{kind}: {{own: {{%s}}}}" for kind in ("groups", "users", "networks", "templates")
+)
+ACCOUNT = """VM_USE_OPERATIONS: reboot, VM_MANAGE_OPERATIONS: stop, VM_ADMIN_OPERATIONS: migrate, LABELS: a,
+    FIREEDGE: {DEFAULT_VIEW: user, LANG: de}, SUNSTONE: {VIEWS: user},
+    OPENNEBULA: {DEFAULT_IMAGE_PERSISTENT: YES, DEFAULT_IMAGE_PERSISTENT_NEW: NO, API_LIST_ORDER: ASC}"""
 
 
 def review_values(values):
@@ -95,6 +102,11 @@ def test_advice_of_a_refusal_works(review, frame, typed, advice, corrected):
         (TEMPLATE, "DISK: debian", "DISK: {KEY: value}", "DISK: {IMAGE: debian}"),
         (TEMPLATE % "RELEASE: %s", "22.10", "in quotes", "'22.10'"),
         (GROUP % "%s: {VMS: 1}", "VM_QUOTAS", "write VM_QUOTA", "VM_QUOTA"),
+        (USER, "READ_ONLY: true", "GROUPS: [nebula-ha-viewers]", "GROUPS: [nebula-ha-viewers]"),
+        (GROUP, "READ_ONLY: true", "GROUPS: [nebula-ha-viewers]", ""),
+        (GROUP % "%s: physics", "DEPARTMENT", "as DESCRIPTION", "DESCRIPTION"),
+        (GROUP, "OPENNEBULA: {MAX_VMS: 1}", "remove it", "OPENNEBULA: {API_LIST_ORDER: ASC}"),
+        ("one_%s: {own: {SSH_PUBLIC_KEY: k}}", "groups", "move it to one_users", "users"),
         (ONED % "%s: 60", "SESSION_EXPIRATION", "write SESSION_EXPIRATION_TIME", "SESSION_EXPIRATION_TIME"),
         ("one_%s_settings: {VM_MONITORING_EXPIRATION_TIME: 0}", "oned", "to one_monitord_settings", "monitord"),
         (TCP, "IP: 0.0.0.0/0, RANGE: 1-65535", "remove RANGE", "IP: 0.0.0.0/0"),
@@ -113,7 +125,10 @@ def test_advice_of_a_warning_works(review, frame, typed, advice, corrected):
         TEMPLATE % "CPU: 0.50, MEMORY: 16_384, MEMORY_COST: 0.00001, LOGO: , COST_CENTER: 7, OWNER: a, ROLE: db",
         TEMPLATE % "USERNAME: a, USER_INPUTS: {PASSWORD2: M|password}, CONTEXT: {PASSWORD2: b, USERNAME: $USERNAME}",
         f"{NETWORK % 'VLAN: blue'}\n{ONED % 'INHERIT_VNET_ATTR: VLAN'}",
-        GROUP % "VM: small, DEPARTMENT: physics",
+        GROUP % f"{ACCOUNT}, GROUP_DN: 'cn=a', SAML_GROUP: a, DEFAULT_VDC: true, DATASTORES: [], ADMINS: []",
+        USER % f"{ACCOUNT}, SSH_PUBLIC_KEY: k, UMASK: '077', TOKEN_PASSWORD: t, PASSWORD: p, ENABLED: false",
+        USER % "MAIL: a" + "\n" + TEMPLATE % "CONTEXT: {MAIL: '$USER[mail]'}",
+        f"{USER % 'API_KEY: a'}\n{ONED % 'USER_ENCRYPTED_ATTR: API_KEY'}",
         "one_groups: {red: {}, green, blue}",
         ONED % "LIVE_RESCHEDS: false, SESSION_EXPIRATION_TIME: 900.0",
         ONED % "OWN: 15m, RPC_LOG: 0, TIMEOUT: null, DRS_INTERVAL: -1, QUOTA_VM_ATTRIBUTE: null",
@@ -121,6 +136,29 @@ def test_advice_of_a_warning_works(review, frame, typed, advice, corrected):
 )
 def test_valid_and_deliberate_attributes_pass_without_a_message(review, content):
     assert review(content) == ([], [])
+
+
+def test_accounts_of_the_manual_and_the_example_inventories_have_no_ignored_key():
+    pages = [*ROOT.glob("*.md"), *ROOT.glob("docs/*.md"), *ROOT.glob("roles/*/README.md")]
+    texts = [block for page in pages for block in re.findall(r"(?s)```yaml\n(.*?)```", page.read_text())]
+    texts += [path.read_text() for path in ROOT.glob("inventories/*/group_vars/all/cloud.yml")]
+    examples = [yaml.safe_load(text) for text in texts if re.search(r"(?m)^ *one_(groups|users):", text)]
+    assert len(examples) >= 3
+    for example in examples:
+        _errors, warnings = review_values({key: example.get(key, {}) for key in ("one_groups", "one_users")})
+        assert not [one for one in warnings if "free attribute" in one]
+
+
+@pytest.mark.parametrize(
+    ("content", "fix"),
+    [
+        ("one_groups: {nebula-ha-viewers: {TEMPLATES: [small]}}", "remove that"),
+        (USER % "GROUPS: [red, nebula-ha-viewers]", "a separate user"),
+    ],
+)
+def test_viewers_get_no_other_rights(review, content, fix):
+    (error,), _warnings = review(content)
+    assert fix in error
 
 
 @pytest.mark.parametrize("series", ["6.10", "7.4"])
