@@ -1,5 +1,15 @@
 ---
+minor_changes:
+  - >-
+    API gate - members of the group ``nebula-ha-viewers`` see the whole cloud and the status page, without secrets, and
+    change nothing (``docs/tenants.md``).
+  - >-
+    preflight - warns of each key of a group or user that OpenNebula ignores, such as ``READ_ONLY``.
 security_fixes:
+  - >-
+    API gate - a login token could outlast its expiry. Outside the group oneadmin, **a token with an expiry can no longer
+    create a token, change its account's password or log in to the web interface**. After ``oneuser login``, run
+    ``oneuser token-create NAME``, which asks for the password, and change the password in the web interface.
   - >-
     API gate - any user could obtain the zone's encryption key, and with it decrypt each encrypted attribute that the user
     could see, now or earlier. Through FireEdge, any user could also read the credentials in the attributes of hosts and

@@ -8,6 +8,7 @@ from lab.hosts.plan import Lab
 from tests.support.guests.cloud import IMAGE, TEMPLATE
 
 GROUP, OTHER_GROUP = "research", "sales"
+VIEWERS = "nebula-ha-viewers"
 GROUPS = {name: {"NETWORKS": ["lan"], "IMAGES": [IMAGE], "TEMPLATES": [TEMPLATE]} for name in (GROUP, OTHER_GROUP)}
 BACKUP_PORT = 2222
 
@@ -22,7 +23,7 @@ def propose_backups(lab: Lab) -> dict[str, object]:
 
 def propose_tenants(lab: Lab) -> dict[str, object]:
     return {
-        "one_groups": GROUPS,
+        "one_groups": {**GROUPS, VIEWERS: {}},
         "one_image_mirrors": [str(lab.gateway)],
         "one_gateway_uplinks": ["lan"],
         **propose_backups(lab),
