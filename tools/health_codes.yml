@@ -46,8 +46,9 @@ server_drained: A load balancer sends a host no new requests, as during maintena
 certificate_expired: Clients reject a load balancer's expired certificate. [Renew it](certificates.md).
 certificate_unknown: A load balancer's certificate file cannot be read.
 certificate_names: The certificate lacks the name or address that users connect to.
+certificate_not_renewed: A load balancer has not installed the certificate that is due.
 certificate_ending: A load balancer's certificate expires within a week.
-certificate_aging: A load balancer's certificate expires within 30 days.
+certificate_aging: A load balancer's certificate expires within 30 days and has no successor.
 ca_ending: A CA in the certificate's chain has used 95% of its validity.
 acme_expired: Clients reject the active load balancer's expired ACME certificate.
 acme_failing: A load balancer fails to obtain or renew its ACME certificate.

@@ -33,15 +33,15 @@ options:
     type: list
     elements: str
     default: []
-  renew_days:
-    description: For how many more days the certificate should be valid.
+  days:
+    description: The validity with which the series of certificates should have been signed.
     type: int
     default: 0
-  outdated_by:
-    description: A path whose existence makes RV(current) false. Empty for none.
-    type: str
-    default: ""
-    version_added: 0.7.0
+    version_added: 0.11.0
+  renew_days:
+    description: How many days before its end each certificate of the series should be replaced.
+    type: int
+    default: 0
   address:
     description: The host's own IPv4 address. The module fails if no interface has it. Empty skips the search.
     type: str
@@ -56,6 +56,7 @@ EXAMPLES = r"""
     certificate: /etc/haproxy/one.pem
     ca: "{{ one_ca_certificate }}"
     names: ["IP:192.0.2.10", "DNS:cloud.example.org"]
+    days: 365
     renew_days: 60
     address: 192.0.2.21
   register: balancer
@@ -67,7 +68,9 @@ exists:
   returned: success
   type: bool
 current:
-  description: Whether the certificate matches a usable key, O(ca), O(names) and O(renew_days).
+  description:
+    - Whether the certificate is the one that is due in its series, and the series matches a usable key, O(ca),
+      O(names), O(days) and O(renew_days), and lasts as long as the CA.
   returned: success
   type: bool
 key_usable:
@@ -89,12 +92,19 @@ import ipaddress
 import json
 import os
 import stat
+import time
 import traceback
 from collections.abc import Iterable
-from datetime import UTC, datetime, timedelta
+from datetime import UTC
 from pathlib import Path
 
 from ansible.module_utils.basic import AnsibleModule, missing_required_lib
+from ansible_collections.nebula.ha.plugins.module_utils._system.certificate_series import (
+    MAX_CERTIFICATES,
+    Series,
+    is_on_schedule,
+    load_series,
+)
 
 try:
     from cryptography import x509
@@ -158,26 +168,46 @@ def is_issued_by(certificate: x509.Certificate, ca: x509.Certificate) -> bool:
     return authority.key_identifier == identifier.digest
 
 
-def is_valid_at(certificate: x509.Certificate, moment: datetime) -> bool:
-    """Return whether a time is within a certificate's validity period."""
+def read_end(certificate: x509.Certificate) -> float:
+    """Return when a certificate expires."""
     if hasattr(certificate, "not_valid_after_utc"):
-        return certificate.not_valid_before_utc <= moment <= certificate.not_valid_after_utc
+        return certificate.not_valid_after_utc.timestamp()
     # Debian 12 has cryptography 38, which offers only naive times.
-    return certificate.not_valid_before <= moment.replace(tzinfo=None) <= certificate.not_valid_after
+    return certificate.not_valid_after.replace(tzinfo=UTC).timestamp()
 
 
-def is_current(path: Path, key: ec.EllipticCurvePrivateKey, ca: x509.Certificate, names: set[str], days: int) -> bool:
-    """Return whether the certificate can stay. A missing or damaged one cannot."""
+def matches(pem: str, key: ec.EllipticCurvePrivateKey, ca: x509.Certificate, names: set[str]) -> bool:
+    """Return whether a certificate is for the key and the names, and from the CA."""
+    certificate = x509.load_pem_x509_certificate(pem.encode())
+    public_key = certificate.public_key()
+    return (
+        isinstance(public_key, ec.EllipticCurvePublicKey)
+        and public_key.public_numbers() == key.public_key().public_numbers()
+        and is_issued_by(certificate, ca)
+        and read_names(certificate) == names
+    )
+
+
+def is_complete(series: Series, ca: x509.Certificate) -> bool:
+    """Return whether a series ends with the CA, or has the maximum length and is less than half used."""
+    if series.entries[-1].not_after == read_end(ca):
+        return True
+    return len(series.entries) == MAX_CERTIFICATES and time.time() < series.entries[MAX_CERTIFICATES // 2].use_from
+
+
+def is_current(
+    path: Path, key: ec.EllipticCurvePrivateKey, ca: x509.Certificate, names: set[str], days: tuple[int, int]
+) -> bool:
+    """Return whether the certificate and its series can stay. Missing or damaged ones cannot."""
     with contextlib.suppress(FileNotFoundError, ValueError, UnsupportedAlgorithm, x509.ExtensionNotFound):
-        certificate = x509.load_pem_x509_certificate(path.read_bytes())
-        public_key = certificate.public_key()
-        return (
-            isinstance(public_key, ec.EllipticCurvePublicKey)
-            and public_key.public_numbers() == key.public_key().public_numbers()
-            and is_issued_by(certificate, ca)
-            and read_names(certificate) == names
-            and is_valid_at(certificate, datetime.now(UTC) + timedelta(days=days))
-        )
+        series = load_series(path)
+        if series and (period := series.find_period(path.read_text(encoding="utf-8"))):
+            return (
+                (series.days, series.renew_days) == days
+                and is_on_schedule(*period, time.time())
+                and is_complete(series, ca)
+                and all(matches(entry.pem, key, ca, names) for entry in series.entries)
+            )
     return False
 
 
@@ -188,8 +218,8 @@ def main() -> None:
             "certificate": {"type": "path", "required": True},
             "ca": {"type": "str", "default": ""},
             "names": {"type": "list", "elements": "str", "default": []},
+            "days": {"type": "int", "default": 0},
             "renew_days": {"type": "int", "default": 0},
-            "outdated_by": {"type": "str", "default": ""},
             "address": {"type": "str", "default": ""},
         },
         supports_check_mode=True,
@@ -202,9 +232,10 @@ def main() -> None:
             if CRYPTOGRAPHY_ERROR:
                 module.fail_json(msg=missing_required_lib("cryptography"), exception=CRYPTOGRAPHY_ERROR)
             key = load_key(key_path)
-        if key and not os.path.exists(params["outdated_by"]):
+        if key:
             ca = x509.load_pem_x509_certificate(params["ca"].encode())
-            current = is_current(path, key, ca, normalize_names(params["names"]), params["renew_days"])
+            days = params["days"], params["renew_days"]
+            current = is_current(path, key, ca, normalize_names(params["names"]), days)
     except (OSError, ValueError) as error:
         module.fail_json(
             msg=f"Cannot compare {path} with the CA and the names: {error}. Check the file, one_ca_certificate and "

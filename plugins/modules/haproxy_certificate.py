@@ -29,17 +29,19 @@ options:
   certificate:
     description: Base64-encoded content of the PEM file with the certificate and its chain.
     type: str
-    required: true
+  series:
+    description:
+      - The result of P(nebula.ha.certificate_series#filter), instead of O(certificate). Its current certificate is
+        installed, and all users may read it.
+      - The series is stored with C(.series) appended to O(path). O(certificate) deletes that file.
+    type: str
+    version_added: 0.11.0
   key:
     description: Base64-encoded content of the PEM file with the private key.
     type: str
   key_file:
     description: A file on the host with the private key, instead of O(key). It is moved into place.
     type: path
-  public:
-    description: Whether all users may read the certificate file. Leave it off if that file may contain a key.
-    type: bool
-    default: false
   keep_as:
     description:
       - Where to save the replaced certificate and key in one file, for the ACME renewal to serve until it has its own.
@@ -68,11 +70,17 @@ written:
 import os
 import re
 import stat
+import time
 from base64 import b64decode
 from pathlib import Path
 
 from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.nebula.ha.plugins.module_utils._system.atomic_file import Sync, write_atomically
+from ansible_collections.nebula.ha.plugins.module_utils._system.certificate_series import (
+    Series,
+    get_series_path,
+    locked,
+)
 
 # haproxy -c loads the certificate without binding the socket.
 CONFIGURATION = """\
@@ -130,27 +138,37 @@ def keep_pair(module: AnsibleModule, path: Path, key_path: Path, target: Path) -
         write_atomically(target, content, mode=0o600, sync=Sync.CONTENT, draft=target.parent.with_suffix(".tmp"))
 
 
+def select_certificate(text: str) -> bytes:
+    """Return the certificate of a new series that is due, or the first if this host's clock is outside the series."""
+    series = Series.parse(text)
+    return (series.select(time.time()) or series.entries[0]).pem.encode()
+
+
 def main() -> None:
     """Run the module."""
     module = AnsibleModule(
         argument_spec={
             "path": {"type": "path", "required": True},
-            "certificate": {"type": "str", "required": True, "no_log": True},
+            "certificate": {"type": "str", "no_log": True},
+            "series": {"type": "str", "no_log": True},
             "key": {"type": "str", "no_log": True},
             "key_file": {"type": "path", "no_log": False},
-            "public": {"type": "bool", "default": False},
             "keep_as": {"type": "str", "default": ""},
         },
-        required_one_of=[("key", "key_file")],
-        mutually_exclusive=[("key", "key_file")],
+        required_one_of=[("key", "key_file"), ("certificate", "series")],
+        mutually_exclusive=[("key", "key_file"), ("certificate", "series")],
         supports_check_mode=True,
     )
     params = module.params
     path, key_path, key_file = Path(params["path"]), Path(f"{params['path']}.key"), params["key_file"]
+    series, series_path = params["series"], get_series_path(path)
     try:
-        certificate = b64decode(params["certificate"])
+        certificate = select_certificate(series) if series else b64decode(params["certificate"])
         key = Path(key_file).read_bytes() if key_file else b64decode(params["key"])
-        wanted = {key_path: (key, 0o600), path: (certificate, 0o644 if params["public"] else 0o600)}
+        wanted = {key_path: (key, 0o600), path: (certificate, 0o644 if series else 0o600)}
+        if series:
+            wanted[series_path] = (series.encode(), 0o644)
+        is_series_obsolete = not series and series_path.exists()
         outdated = [target for target in wanted if not is_current(target, *wanted[target])]
         if outdated and (rejection := find_rejection(module, certificate, key)):
             module.fail_json(
@@ -160,16 +178,19 @@ def main() -> None:
         if not module.check_mode:
             if outdated and params["keep_as"]:
                 keep_pair(module, path, key_path, Path(params["keep_as"]))
-            # Both files are written before either is renamed, so that a full disk cannot leave a mismatched pair.
+            # All files are written before any is renamed, so that a full disk cannot leave a mismatched pair.
             for target in outdated:
                 write_file(Path(f"{target}.tmp"), *wanted[target])
-            for target in outdated:
-                os.replace(f"{target}.tmp", target)
+            with locked(path):
+                for target in outdated:
+                    os.replace(f"{target}.tmp", target)
+                if is_series_obsolete:
+                    series_path.unlink()
             if key_file and not key_path.samefile(key_file):
                 os.unlink(key_file)
     except (OSError, ValueError) as error:
         module.fail_json(msg=f"Cannot install the certificate {path}: {error}")
-    module.exit_json(changed=bool(outdated), written=[str(target) for target in outdated])
+    module.exit_json(changed=bool(outdated) or is_series_obsolete, written=[str(target) for target in outdated])
 
 
 if __name__ == "__main__":

@@ -38,8 +38,7 @@ def changes(lab: Lab, inventory: Path, tmp_path_factory: pytest.TempPathFactory)
         return run(f"playbooks/{playbook}.yml", inventory, *limit, "--extra-vars", json.dumps(declared))
 
     def certify(number: int) -> Run:
-        days = 3000 + 10 * number
-        return play("site", "balancers", balancer_certificate_days=days, balancer_certificate_renew_days=days - 5)
+        return play("site", "balancers", balancer_certificate_days=400 + number)
 
     def release(number: int) -> Run:
         name = f"7.4.{number}"

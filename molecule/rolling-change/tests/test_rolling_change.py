@@ -26,9 +26,8 @@ from tests.support.zone.raft import problems
 
 NAMES = ("fe1", "fe2", "fe3")
 NEXT_RELEASE = "7.4.1"
-# Options that force one certificate renewal: the renewal threshold exceeds the current certificates' validity, but not
-# that of the new ones.
-LONGER = ("--extra-vars", '{"balancer_certificate_days": 3000, "balancer_certificate_renew_days": 1000}')
+# Options that force one certificate renewal.
+LONGER = ("--extra-vars", '{"balancer_certificate_days": 800}')
 KEY = "/etc/haproxy/one.pem.key"
 # Every resident program imports this file.
 FRAME = "ansible_collections/nebula/ha/plugins/daemons/lib/resident.py"

@@ -40,6 +40,7 @@ UNANSWERED = ("machine_unreachable", "machine_unknown")
 WORSE = {
     "certificate_aging": ("certificate_ending", "certificate_expired"),
     "certificate_ending": ("certificate_expired",),
+    "certificate_not_renewed": ("certificate_expired",),
     "raid_rebuilding": ("raid_degraded",),
     "disk_worn": ("disk_failing",),
     "acme_failing": ("acme_expired", "acme_misconfigured"),

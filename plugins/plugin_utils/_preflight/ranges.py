@@ -84,7 +84,7 @@ RANGES: Mapping[str, Range] = {
 }
 # The first variable must be less than the second; the text is what happens otherwise.
 ORDERED = (
-    ("balancer_certificate_renew_days", "balancer_certificate_days", "every run would renew the certificate"),
+    ("balancer_certificate_renew_days", "balancer_certificate_days", "a new certificate would already be due"),
     ("frontend_broadcast_timeout_ms", "frontend_election_timeout_ms", "elections would start between heartbeats"),
     ("health_agent_peer_interval_ms", "health_agent_confirm_ms", "the leader would seem to lose quorum between polls"),
 )

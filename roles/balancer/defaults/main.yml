@@ -114,10 +114,10 @@ balancer_acme_names: []
 # Additional global options for lego, such as --dns.resolvers=192.0.2.53:53. All local users can see them.
 balancer_acme_options: []
 
-# Validity of a generated certificate in days. With ACME, it is at least ten years.
+# Validity of a generated certificate in days. More than 825 count as 825.
 balancer_certificate_days: 365
 
-# A run renews a generated certificate that expires within this many days.
+# A load balancer replaces a generated certificate this many days before it expires.
 balancer_certificate_renew_days: 60
 
 # VRRP router ID (1 to 255), which must be unique in the network.

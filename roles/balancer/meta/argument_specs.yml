@@ -153,11 +153,11 @@ argument_specs:
         elements: str
         default: []
       balancer_certificate_days:
-        description: Validity of a generated certificate in days. With ACME, it is at least ten years.
+        description: Validity of a generated certificate in days. More than 825 count as 825.
         type: int
         default: 365
       balancer_certificate_renew_days:
-        description: A run renews a generated certificate that expires within this many days.
+        description: A load balancer replaces a generated certificate this many days before it expires.
         type: int
         default: 60
       balancer_vrrp_id:

@@ -1,4 +1,6 @@
 ---
 - keepalived
 - nebula-acme.service
+- nebula-certificate.timer
+- nebula-certificate.service
 - haproxy

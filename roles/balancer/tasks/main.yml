@@ -12,9 +12,8 @@
     certificate: "{{ __balancer_certificate }}"
     ca: "{{ '' if balancer_certificate else one_ca_certificate | default('') }}"
     names: "{{ __balancer_san }}"
-    renew_days: "{{ [balancer_certificate_renew_days | int, __balancer_acme_own_days // 2 if __balancer_acme else 0] | max }}"
-    # When ACME is turned off, all users get this certificate, and Apple's systems reject one that lasts more than 825 days.
-    outdated_by: "{{ '' if __balancer_acme else __balancer_acme_state }}"
+    days: "{{ balancer_certificate_days }}"
+    renew_days: "{{ balancer_certificate_renew_days }}"
     address: "{{ balancer_address if balancer_virtual_ip else '' }}"
   register: __balancer_state
   tags: "{{ 'configure service' | nebula.ha.step_tags }}"
@@ -37,9 +36,10 @@
     directories: "{{ __balancer_acme_directories if __balancer_acme else {} }}"
     files: >-
       {{ __balancer_haproxy_files | combine(__balancer_keepalived_files if balancer_virtual_ip else {},
-      __balancer_acme_haproxy_files if __balancer_acme else {}) }}
+      __balancer_acme_haproxy_files if __balancer_acme else {}, {} if balancer_certificate else __balancer_renewal_files) }}
     obsolete: "{{ [] if __balancer_acme else [__balancer_acme_settings, __balancer_acme_state] }}"
-    stopped: "{{ [] if __balancer_acme else ['nebula-acme.service'] }}"
+    stopped: >-
+      {{ ([] if __balancer_acme else ['nebula-acme.service']) + (__balancer_renewal_units | list if balancer_certificate else []) }}
     validate:
       /etc/haproxy/haproxy.cfg: /usr/sbin/haproxy -c -q -f %s
       # With a check script configured, keepalived's config test signals its own process group, which must not include Ansible.

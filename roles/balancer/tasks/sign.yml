@@ -11,36 +11,21 @@
     mode: "0600"
   when: not __balancer_keeps_key
 
-- name: Create the certificate signing request
-  community.crypto.openssl_csr_pipe:
-    privatekey_path: "{{ __balancer_signing_key }}"
-    common_name: "{{ balancer_name or balancer_user_address }}"
-    subject_alt_name: "{{ __balancer_san }}"
-    extended_key_usage: [serverAuth]
-  register: __balancer_request
+- name: Read the public key
+  community.crypto.openssl_privatekey_info:
+    path: "{{ __balancer_signing_key }}"
+  register: __balancer_key_info
   when: not ansible_check_mode
 
-- name: Sign the certificate with the CA's key
-  community.crypto.x509_certificate_pipe:
-    provider: ownca
-    csr_content: "{{ __balancer_request.csr }}"
-    ownca_content: "{{ one_ca_certificate }}"
-    ownca_privatekey_content: "{{ one_ca_key }}"
-    # The controller's clock may be ahead of the hosts', which would reject the certificate as not yet valid.
-    ownca_not_before: -1d
-    ownca_not_after: "+{{ [balancer_certificate_days | int, __balancer_acme_own_days if __balancer_acme else 0] | max }}d"
-  delegate_to: localhost
-  become: false
-  no_log: true
-  register: __balancer_signed
-  when: not ansible_check_mode
-
-- name: Install the signed certificate and its key
+# The filter runs on the controller, so the CA's key reaches no host.
+- name: Sign the certificates with the CA's key and install them
   nebula.ha.haproxy_certificate:
     path: "{{ __balancer_certificate }}"
-    certificate: "{{ __balancer_signed.certificate | b64encode }}"
+    series: >-
+      {{ __balancer_key_info.public_key | nebula.ha.certificate_series(ca=one_ca_certificate, ca_key=one_ca_key,
+      common_name=balancer_name or balancer_user_address, names=__balancer_san,
+      days=balancer_certificate_days | int, renew_days=balancer_certificate_renew_days | int) }}
     key_file: "{{ __balancer_signing_key }}"
-    public: true
     # Browsers that have seen the HSTS header accept no certificate from a CA that they do not trust.
     keep_as: "{{ __balancer_acme_state ~ '/haproxy/acme.pem' if __balancer_acme else '' }}"
   when: not ansible_check_mode

@@ -8,7 +8,7 @@ __balancer_packages: "{{ balancer_packages + (['keepalived', 'nftables'] if bala
 __balancer_units: >-
   {{ {'haproxy': {'reload': ['/etc/haproxy/haproxy.cfg', __balancer_lua, __balancer_certificate, __balancer_key]}}
   | combine({'keepalived': {'reload': ['/etc/keepalived/keepalived.conf'], 'started': not __balancer_is_new}}
-  if balancer_virtual_ip else {}) }}
+  if balancer_virtual_ip else {}, {} if balancer_certificate else __balancer_renewal_units) }}
 # Whether this run sets up keepalived here. Until its peer knows it, a new instance gets no advertisements and would take the virtual IP.
 # A front-end may have the package for its gateways, but has no certificate until it becomes a load balancer.
 __balancer_is_new: >-
@@ -62,6 +62,17 @@ __balancer_backends:
 __balancer_socket_prefix: nebula-ha
 __balancer_lua: /etc/haproxy/wait_for_leader.lua
 
+# The renewal of the certificate from the cloud's CA. With ACME, clients that connect to the address still get that one.
+__balancer_renewal_program: /usr/local/lib/nebula-ha/certificate
+__balancer_renewal_units:
+  nebula-certificate.timer: {}
+  nebula-certificate.service: {started: false}
+__balancer_renewal_files: >-
+  {{ lookup('nebula.ha.program', 'acme', directory=__balancer_renewal_program,
+  launchers={__balancer_renewal_program ~ '/renew': 'presigned'})
+  | combine({'/etc/systemd/system/nebula-certificate.service': lookup('nebula.ha.template', 'nebula-certificate.service.j2'),
+  '/etc/systemd/system/nebula-certificate.timer': lookup('nebula.ha.template', 'nebula-certificate.timer.j2')}) }}
+
 # The ACME directory. Empty if the cloud has none.
 __balancer_acme: "{{ 'one_acme_directory' | nebula.ha.setting }}"
 __balancer_acme_program: /usr/local/lib/nebula-ha/acme
@@ -69,8 +80,6 @@ __balancer_acme_settings: /etc/nebula-ha/acme
 __balancer_acme_state: /var/lib/nebula-acme
 __balancer_acme_peer_port: 2648
 __balancer_acme_challenge_port: 2649
-# Clients that connect to the address still get the certificate from the cloud's CA, which must last without runs of site.
-__balancer_acme_own_days: 3650
 __balancer_acme_list: /etc/haproxy/default-certificate.list
 __balancer_acme_directories: "{{ {__balancer_acme_state: {'mode': '0700'}, __balancer_acme_state ~ '/haproxy': {'mode': '0700'}} }}"
 __balancer_acme_haproxy_files: "{{ {__balancer_acme_list: lookup('nebula.ha.template', 'default-certificate.list.j2')} }}"

@@ -33,6 +33,6 @@
 # Stop the loopback proxy last. While it runs, the next run knows that this cleanup is incomplete.
 - name: Stop the former load balancer's services
   nebula.ha.service:
-    stopped: [keepalived, nebula-acme.service, haproxy, nebula-loopback]
+    stopped: [keepalived, nebula-acme.service, nebula-certificate.timer, nebula-certificate.service, haproxy, nebula-loopback]
   when: __loopback_proxy_leftover.state | default('absent') in ['active', 'activating']
   tags: [configure, service]

@@ -15,8 +15,10 @@
     # A supplied certificate's file may contain the key too. Without it, site treats a returning host as a new load balancer.
     - /etc/haproxy/one.pem
     - /etc/haproxy/one.pem.key
+    - /etc/haproxy/one.pem.series
     # What an interrupted installation of a certificate leaves.
     - /etc/haproxy/one.pem.tmp
+    - /etc/haproxy/one.pem.series.tmp
     - /etc/haproxy/one.pem.key.tmp
     - /etc/haproxy/one.pem.key.new
   when: __remove_stop is reachable and 'balancers' in __remove_groups

@@ -70,6 +70,9 @@ def test_certificate_tasks_run_only_on_balancers_that_need_them(tmp_path: Path, 
         "current",
         "exposed",
     }
+    services = {host: given for host, module, given in calls if module == "service"}
+    for option, wanted in (("units", {"current", "exposed"}), ("stopped", {"supplied", "fresh"})):
+        assert {host for host in states if "nebula-certificate.timer" in services[host][option]} == wanted
 
 
 def test_tag_configure_renews_the_certificate(tmp_path: Path) -> None:

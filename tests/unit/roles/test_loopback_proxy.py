@@ -58,4 +58,16 @@ def test_former_balancer_stops_the_services_that_hold_oneds_port(tmp_path: Path)
     }
     calls = run_play(tmp_path, PLAY, hosts, {"all": {"unit_info": [{"state": "absent"}], **SERVICE_RESULT}, **results})
     stopped = [(host, given["stopped"]) for host, module, given in calls if module == "service"]
-    assert stopped == [("former", ["keepalived", "nebula-acme.service", "haproxy", "nebula-loopback"])]
+    assert stopped == [
+        (
+            "former",
+            [
+                "keepalived",
+                "nebula-acme.service",
+                "nebula-certificate.timer",
+                "nebula-certificate.service",
+                "haproxy",
+                "nebula-loopback",
+            ],
+        )
+    ]

@@ -4,10 +4,9 @@
 import json
 import re
 
-from cryptography import x509
-from cryptography.hazmat.primitives import hashes
+from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.certificate import get_subject_names
 from cryptography.hazmat.primitives.asymmetric import ec
-from cryptography.hazmat.primitives.serialization import Encoding
+from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
 
 from tests.support.tls import create_ca
 from tests.unit.plugins.plugin_utils._raft.test_planner import fresh, healthy
@@ -90,18 +89,21 @@ def test_frontend_example_installs_opennebula_and_creates_the_zone(tmp_path):
 
 
 def test_balancer_example_gets_a_certificate_and_starts_its_services(tmp_path):
-    key = ec.generate_private_key(ec.SECP256R1())
-    request = x509.CertificateSigningRequestBuilder(x509.Name.from_rfc4514_string("CN=lb1")).sign(key, hashes.SHA256())
+    key = ec.generate_private_key(ec.SECP256R1()).public_key()
     results = {
         "balancer_info": {
             "interface": "eth0",
             **dict.fromkeys(("exists", "current", "key_usable", "key_exposed"), False),
         },
-        "openssl_csr_pipe": {"csr": request.public_bytes(Encoding.PEM).decode()},
+        "openssl_privatekey_info": {
+            "public_key": key.public_bytes(Encoding.PEM, PublicFormat.SubjectPublicKeyInfo).decode()
+        },
     }
-    calls = run_example(tmp_path, "balancer", results, **create_ca())
-    assert "DNS:www.cloud.example" in select_calls(calls, "lb1", "openssl_csr_pipe")[0]["subject_alt_name"]
-    assert select_calls(calls, "lb1", "haproxy_certificate")
+    ca = create_ca()
+    calls = run_example(tmp_path, "balancer", results, **ca)
+    (entry,) = json.loads(select_calls(calls, "lb1", "haproxy_certificate")[0]["series"])["entries"]
+    assert "www.cloud.example" in get_subject_names(entry["pem"].encode())
+    assert ca["one_ca_key"].splitlines()[1] not in str(calls)
     assert select_calls(calls, "lb1", "service")[0]["units"]["keepalived"]["started"]
 
 

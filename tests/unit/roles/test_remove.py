@@ -62,8 +62,8 @@ def test_only_a_leaving_load_balancer_loses_its_keys_and_an_unreachable_one_is_s
     settings, state, certificate, key = (
         balancer[f"__balancer_{name}"] for name in ("acme_settings", "acme_state", "certificate", "key")
     )
-    drafts = (f"{certificate}.tmp", f"{key}.tmp", f"{key}.new")
-    assert deleted == {("fe4", path) for path in (settings, state, certificate, key, *drafts)}
+    drafts = (f"{certificate}.tmp", f"{key}.tmp", f"{key}.new", f"{certificate}.series.tmp")
+    assert deleted == {("fe4", path) for path in (settings, state, certificate, key, f"{certificate}.series", *drafts)}
     assert next(module for host, module, _given in calls if host == "fe4") == "service"
 
 

@@ -6,11 +6,14 @@
 from __future__ import annotations
 
 import ipaddress
+import math
 import re
 import ssl
 import time
 from collections.abc import Iterator, Sequence
+from pathlib import Path
 
+from ..._system.certificate_series import is_on_schedule, load_series
 from .. import probes
 from ..cloud_view import Checks, Problem, View
 from ..problems import ADVICE, FATAL, RUN, WARNING, YOU, counted, row
@@ -21,7 +24,10 @@ AGING = 30 * DAY
 # All users must install a new CA, so the last 5 % of its validity are reported: six months of ten years.
 CA_NOTICE = 0.05
 
-RENEW = "Run nebula.ha.site to renew the certificate. If you supply your own, replace one_certificate first."
+RENEW = (
+    "Run nebula.ha.site to renew the certificate. If you supply your own, replace one_certificate first. If the "
+    "cloud's CA ends too, replace that first (SECURITY.md, Certificates)."
+)
 
 KINDS = {
     "certificate_expired": row(FATAL, RUN, "certificate has expired", RENEW),
@@ -34,6 +40,12 @@ KINDS = {
         "certificate name mismatch",
         "Run nebula.ha.site. If you supply your own certificate, it must include one_service_name, "
         "or the IP address if that is not set.",
+    ),
+    "certificate_not_renewed": row(
+        WARNING,
+        RUN,
+        "certificate was not renewed",
+        "On {name}, check the clock and read `journalctl -u nebula-certificate`. Then run nebula.ha.site.",
     ),
     "certificate_ending": row(WARNING, RUN, "certificate expires within a week", RENEW),
     "certificate_aging": row(ADVICE, YOU, "certificate expires within a month", RENEW),
@@ -48,9 +60,13 @@ KINDS = {
 
 
 def probe_certificate(options: probes.Options) -> probes.ProbeValues:
-    """Read the names and expiry time of the certificate file."""
+    """Read the names and expiry time of the certificate file, and its period of use if it renews itself."""
     command = ("openssl", "x509", "-in", options["certificate"], "-noout", "-enddate", "-ext", "subjectAltName")
-    return read_certificate(probes.output(*command))
+    values, path = read_certificate(probes.output(*command)), Path(options["certificate"])
+    series = load_series(path)
+    if series and (period := series.find_period(path.read_text(encoding="utf-8"))):
+        values |= {"use_from": period[0], "use_until": period[1] if math.isfinite(period[1]) else None}
+    return values
 
 
 def read_certificate(text: str) -> probes.ProbeValues:
@@ -64,7 +80,7 @@ def read_certificate(text: str) -> probes.ProbeValues:
 
 
 def certificates(view: View) -> Iterator[Problem]:
-    """Check that each certificate is readable, does not expire soon and matches the service name."""
+    """Check that each certificate is readable, is renewed in time and matches the service name."""
     for host in view.of("balancers"):
         result = host.get_result("certificate")
         if result is None:
@@ -75,7 +91,11 @@ def certificates(view: View) -> Iterator[Problem]:
             continue
         left = float(result.values["not_after"]) - view.now
         days = counted(int(abs(left) // DAY), "day")
-        if left <= AGING:
+        start, end = result.values.get("use_from"), result.values.get("use_until")
+        if left > 0 and start is not None and not is_on_schedule(start, end or math.inf, view.now):
+            state = "is meant for a later date" if view.now < start else f"was not renewed, and expires in {days}"
+            yield view.problem("certificate_not_renewed", host, "balancers", f"The certificate on {host.name} {state}.")
+        elif left <= (0 if end else AGING):
             code = "certificate_aging"
             if left <= SOON:
                 code = "certificate_ending" if left > 0 else "certificate_expired"

@@ -18,6 +18,7 @@ from cryptography import x509
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
+from tests.support.tls import create_ca, sign_series
 from tests.unit.plugins.plugin_utils._preflight.inventories import NOW, make_key_pair
 from tests.unit.roles.balancer.proxy import HAPROXY, ROOT
 
@@ -126,12 +127,18 @@ def test_the_role_switches_from_a_given_certificate_to_the_clouds_ca(run, instal
         "balancer_name": "cloud.example.org",
         "balancer_certificate": "",
         "balancer_certificate_days": 365,
+        "balancer_certificate_renew_days": 60,
         "one_ca_certificate": rsa[0].read_text(),
         "one_ca_key": rsa[1].read_text(),
     }
 
     def read_state():
-        wanted = {"ca": variables["one_ca_certificate"], "names": variables["__balancer_san"], "renew_days": 60}
+        wanted = {
+            "ca": variables["one_ca_certificate"],
+            "names": variables["__balancer_san"],
+            "days": 365,
+            "renew_days": 60,
+        }
         return run("balancer_info", certificate=str(installed[0]), **wanted)
 
     def play(**changed):
@@ -146,7 +153,7 @@ def test_the_role_switches_from_a_given_certificate_to_the_clouds_ca(run, instal
         return done.stdout + done.stderr if done.returncode else ""
 
     assert play(balancer_certificate=str(rsa[0]), balancer_certificate_key=str(rsa[1])) == ""
-    assert "with the CA's key" in play(one_ca_key="damaged")
+    assert "one_ca_key is damaged" in play(one_ca_key="damaged")
     assert read_files(installed) == read_files(rsa), "a run that fails before signing leaves the working pair"
     installed[1].unlink()
     assert play() == ""
@@ -154,9 +161,18 @@ def test_the_role_switches_from_a_given_certificate_to_the_clouds_ca(run, instal
     assert signed != read_files(rsa) and load_with_openssl(*signed) == ""
     valid_for = datetime.now(UTC) - x509.load_pem_x509_certificate(signed[0]).not_valid_before_utc
     assert valid_for > timedelta(hours=14), "the controller's clock may be ahead by a time zone's offset"
-    assert sorted(tmp_path.glob("one.pem*")) == list(installed)
+    assert sorted(tmp_path.glob("one.pem*")) == [*installed, tmp_path / "one.pem.series"]
     assert read_state()["current"]
     variables["__balancer_san"] = ["DNS:cloud.example.org", "IP:2001:DB8:0::1"]
     assert play() == ""
     assert read_state()["current"]
     assert installed[0].read_bytes() != signed[0] and installed[1].read_bytes() == signed[1], "a renewal keeps the key"
+
+
+def test_supplied_certificate_deletes_the_series(run, installed, tmp_path):
+    series = sign_series(KEY, create_ca(3650), ["DNS:cloud.example.org"])
+    options = {"path": str(installed[0]), "series": series, "key": b64encode(KEY).decode()}
+    assert [run("haproxy_certificate", **options)["changed"] for _ in range(2)] == [True, False]
+    for check, left in ((True, True), (False, False)):
+        assert install(run, installed, OWN, check=check)["changed"]
+        assert (tmp_path / "one.pem.series").exists() is left

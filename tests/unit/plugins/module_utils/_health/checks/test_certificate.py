@@ -38,6 +38,40 @@ CASES = {
     "more than a month left": Case(
         certificate_has(not_after=NOW + 31 * DAY), {}, "healthy", ("lb1", "healthy", "active")
     ),
+    "a week left, and a successor": Case(
+        certificate_has(not_after=NOW + 7 * DAY, use_from=NOW - 300 * DAY, use_until=NOW - 3600),
+        {},
+        "healthy",
+        ("lb1", "healthy", "active"),
+    ),
+    "a failed renewal": Case(
+        certificate_has(not_after=NOW + 59 * DAY, use_from=NOW - 300 * DAY, use_until=NOW - 4 * 3600),
+        {"certificate_not_renewed": ["lb1"]},
+        "degraded",
+        ("lb1", "degraded", "certificate was not renewed"),
+        ["expires in 59 days"],
+    ),
+    "a certificate that a wrong clock has selected": Case(
+        certificate_has(not_after=NOW + 900 * DAY, use_from=NOW + 700 * DAY, use_until=NOW + 840 * DAY),
+        {"certificate_not_renewed": ["lb1"]},
+        "degraded",
+        ("lb1", "degraded", "certificate was not renewed"),
+        ["later date"],
+    ),
+    "an expired certificate with a successor": Case(
+        certificate_has(not_after=NOW - 1, use_from=NOW - 300 * DAY, use_until=NOW - 60 * DAY),
+        {"certificate_expired": ["lb1"]},
+        "no_service",
+        ("lb1", "degraded", "certificate has expired"),
+        ["expired."],
+    ),
+    "the last week of the last certificate": Case(
+        certificate_has(not_after=NOW + 7 * DAY, use_from=NOW - 100 * DAY, use_until=None),
+        {"certificate_ending": ["lb1"]},
+        "degraded",
+        ("lb1", "degraded", "certificate expires within a week"),
+        ["in 7 days"],
+    ),
     "a CA with five months left": Case(
         probe_returns("fe1", "issuers", periods=[[NOW - 3500 * DAY, NOW + 150 * DAY]]),
         {"ca_ending": [None]},

@@ -1,0 +1,6 @@
+---
+minor_changes:
+  - >-
+    balancer - the certificate from the cloud's CA renews itself until the CA ends, so ``site`` no longer has to run every
+    month. The next ``site`` signs the certificates in advance with the existing CA. None lasts over 825 days, also with ACME.
+  - health - ``certificate_not_renewed`` reports a load balancer that has not installed the certificate that is due.
