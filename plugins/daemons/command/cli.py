@@ -25,6 +25,8 @@ UNIT_S |= dict.fromkeys(("M", "month", "months"), 2629800) | dict.fromkeys(("y",
 MAX_S = 3650 * 86400
 MAX_ENTRIES = 10000
 STATUS_NICE = -5
+# The keys of usage.MEASURES, which each completion would otherwise import.
+MEASURES = ("cpu", "memory", "disk", "iops", "network", "space")
 RESULTS = ("ok", "failed", "refused", "login_failed", "unknown", "unlisted")
 
 
@@ -117,6 +119,16 @@ def build_parser() -> Parser:
         "--timeout", type=parse_duration, metavar="SECONDS", help="time for the checks (default: 4, then 30 if needed)"
     )
     status.add_argument("--fresh", action="store_true", help="run the checks even if recent results show no problem")
+    top = commands.add_parser(
+        "top",
+        help="rank the VMs by what they use",
+        epilog="MEMORY is what the VM occupies on its host, and SPACE the size of its disks. DISK, IOPS and NETWORK "
+        "add both directions, which --json separates.",
+    )
+    top.add_argument(
+        "--sort", default="cpu", choices=MEASURES, metavar="COLUMN", help=f"one of {', '.join(MEASURES)} (default: cpu)"
+    )
+    top.add_argument("--limit", type=_parse_limit, metavar="N", help="VMs to show (default: 20, or all with --json)")
     events = commands.add_parser("events", help="show what the cloud did lately")
     audit = commands.add_parser("audit", help="show who did what: changes, refusals and failed logins")
     audit.add_argument("--user", metavar="NAME", help="only the calls of this user or server account")
@@ -133,7 +145,7 @@ def build_parser() -> Parser:
     unlisted.add_argument("--all", action="store_true", help="also list the objects of administrators")
     report = commands.add_parser("report", help="pack logs and settings, without secrets, for a bug report")
     report.add_argument("--output", metavar="FILE", help="a new .tar.gz file (default: in the current directory)")
-    for command in (status, events, audit, unlisted):
+    for command in (status, top, events, audit, unlisted):
         command.add_argument("--json", action="store_true", help="print JSON")
     for command in (events, report):
         command.add_argument(
@@ -167,6 +179,10 @@ def _run(options: argparse.Namespace) -> int:
     from ..lib.health.config import Config
     from . import protocol
 
+    if options.command == "top":
+        from .top import show_top
+
+        return show_top(Config.read(protocol.CONFIG), options)
     if options.command == "status" and not (options.fresh or options.timeout):
         # The hosts respond while the checks are being imported.
         options.stored = protocol.request_stored(Config.read(protocol.CONFIG))

@@ -7,13 +7,16 @@ from __future__ import annotations
 
 import json
 import time
+from collections.abc import Mapping
+from typing import Any
 
 from ..lib.files import write_json
 from ..lib.health.collector import Snapshot, collect, evaluate
 from ..lib.health.config import Config
 from ..lib.journal import WARNING, log
+from .ceph_load import add_loads
 from .incidents import Tracker
-from .metrics import format_metrics
+from .metrics import format_load, format_metrics
 from .status_page import render_status
 
 INTERVAL_S = 10.0
@@ -48,15 +51,24 @@ class Evaluator:
         except OSError as error:
             log(f"Cannot write {self._config.state}: {error}", WARNING)
 
-    def publish(self, snapshot: Snapshot) -> None:
-        """Take in a snapshot."""
+    def publish(self, snapshot: Snapshot, results: Mapping[str, Mapping[str, Any]]) -> None:
+        """Take in a snapshot, and the load in the hosts' results from which it was made."""
+        looks = {name: result.get("looks", {}) for name, result in results.items()}
+        usages = {name: own["usage"] for name, own in looks.items() if "vms" in own.get("usage", ())}
+        # A former leader keeps its result for up to a minute.
+        leader = max(usages, key=lambda name: usages[name]["time"], default="")
+        vms = usages[leader]["vms"] if leader else []
+        ceph = add_loads(own.get("ceph_load", {}) for own in looks.values())
         self._tracker.update(snapshot)
         if not snapshot.quorate:
             self._since = snapshot.time
-        self.metrics = format_metrics(self._config.name, snapshot, self._tracker, self._since)
-        self.page = render_status(snapshot, self._tracker.events, self._config.has_prometheus)
+        # Every Prometheus scrapes all front-ends, and would store the VMs' series once for each.
+        load = format_load(vms if leader == self._config.name else [], ceph)
+        self.metrics = format_metrics(self._config.name, snapshot, self._tracker, self._since) + load
+        self.page = render_status(snapshot, self._tracker.events, self._config.has_prometheus, vms)
         self._save()
 
     def run_once(self) -> None:
         """Evaluate the cloud."""
-        self.publish(evaluate(self._config, collect(self._config), time.time()))
+        results = collect(self._config)
+        self.publish(evaluate(self._config, results, time.time()), results)

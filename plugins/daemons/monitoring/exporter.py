@@ -17,12 +17,12 @@ from pathlib import Path
 from typing import Any, NamedTuple
 
 from ...module_utils._gray import published
-from ...module_utils._health.probes import ProbeError, reason
+from ...module_utils._health.probes import reason
 from ...module_utils._monitoring.config import DIRECTORY
 from ..lib import events, resident
 from ..lib.health.config import Config
 from .evaluator import INTERVAL_S, Evaluator
-from .graphs import PERIODS, query_graphs
+from .graphs import FAILURES, PERIODS, Graphs, Period
 from .login import Logins, find_client
 
 # The slowest round of probes takes about 30 s.
@@ -58,6 +58,7 @@ class Exporter(ThreadingHTTPServer):
         self._config = config
         self._logins = Logins(config)
         self.evaluator = Evaluator(config)
+        self.graphs = Graphs(config.prometheus_port, config.state.with_name("peaks.db"))
 
     def respond(self, path: str, authorization: str, peer: str, forwarded_for: str) -> Response:
         """Return the response for a path. Only those below STATUS are reachable through the load balancers."""
@@ -97,11 +98,11 @@ class Exporter(ThreadingHTTPServer):
         recorded = [asdict(event) for event in events.read(self._config.events)]
         return Response(json.dumps({"looks": results["looks"], "events": recorded}), JSON)
 
-    def _read_graphs(self, period: int) -> Response:
+    def _read_graphs(self, period: Period) -> Response:
         try:
-            return Response(json.dumps(query_graphs(self._config.prometheus_port, period, time.time())), JSON)
-        except (OSError, ProbeError) as error:
-            return unavailable(f"Prometheus does not respond: {reason(error)}")
+            return Response(json.dumps(self.graphs.read(period, time.time())), JSON)
+        except FAILURES as error:
+            return unavailable(f"Cannot read the graphs: {reason(error)}")
 
 
 class Handler(BaseHTTPRequestHandler):
@@ -141,4 +142,6 @@ def main(arguments: Sequence[str]) -> int:
     exporter = Exporter(config)
     resident.start(limit_s=300)
     threading.Thread(target=exporter.serve_forever, daemon=True).start()
+    if config.has_prometheus:
+        threading.Thread(target=exporter.graphs.keep_archiving, daemon=True).start()
     resident.repeat(exporter.evaluator.run_once if config.name in config.frontends else lambda: None, INTERVAL_S)

@@ -15,6 +15,7 @@ from ...module_utils._health.vm_protection import DOWN, PROTECTED, UNPROTECTED, 
 from ...module_utils._punctuation import end_sentence
 from ..lib.events import Event
 from ..lib.health.collector import Snapshot
+from ..lib.health.usage import MEASURES, Usage, rank
 from .incidents import Incident, Problem, Tracker, find_subject, name_fault
 
 Sample = tuple[Mapping[str, str], float]
@@ -22,6 +23,8 @@ Sample = tuple[Mapping[str, str], float]
 NAMED = 50
 # Beyond this many problems, those of VMs are merged.
 SUBJECTS = 200
+# The VMs with a series of each measure. Thus Prometheus's data does not grow with the number of VMs.
+BUSIEST = 20
 
 
 def format_metrics(name: str, snapshot: Snapshot, tracker: Tracker, since: float) -> str:
@@ -60,9 +63,51 @@ def format_metrics(name: str, snapshot: Snapshot, tracker: Tracker, since: float
             "The used part of the storage for VMs.",
             [({"storage": kind}, ratio) for kind, ratio in snapshot.storage.items()],
         ),
+        **_room(health["room"] or {}),
         **_backups(health.get("backups") or {}),
     }
+    return _format_families(families)
+
+
+def format_load(vms: Sequence[Usage], ceph: Mapping[str, tuple[float, float]]) -> str:
+    """Return the metrics of the busiest VMs, and of Ceph's requests per second and latency."""
+    families: dict[str, tuple[str, Iterable[Sample]]] = {
+        f"vm_{measure.metric}": (
+            f"{measure.title} of the {BUSIEST} VMs that use the most. Only the leader exports this.",
+            [
+                ({"vm": f"{vm['name']} ({vm['id']})", "owner": vm["owner"]}, value)
+                for vm in rank(vms, measure)[:BUSIEST]
+                if (value := measure.of(vm)) is not None
+            ],
+        )
+        for measure in MEASURES.values()
+    }
+    families["ceph_requests_per_second"] = (
+        "The requests of Ceph's clients in the last minute.",
+        [({"op": operation}, requests) for operation, (requests, _latency) in ceph.items()],
+    )
+    families["ceph_latency_seconds"] = (
+        "The mean time that the OSDs took for those requests.",
+        [({"op": operation}, latency) for operation, (_requests, latency) in ceph.items()],
+    )
+    return _format_families(families)
+
+
+def _format_families(families: Mapping[str, tuple[str, Iterable[Sample]]]) -> str:
     return "".join(line for metric, family in families.items() for line in _format_family(f"nebula_{metric}", *family))
+
+
+def _room(room: Mapping[str, Any]) -> dict[str, tuple[str, Iterable[Sample]]]:
+    clusters = room.get("clusters", ())
+    values = {
+        "memory_bytes": ("memory", "The memory for new VMs while any one node may fail."),
+        "cpu": ("cpu", "OpenNebula's CPU for new VMs while any one node may fail."),
+        "largest_vm_bytes": ("largest_vm", "The memory of the largest new VM that would be protected."),
+    }
+    return {
+        f"room_{name}": (text, [({"cluster": one["name"]}, one[key]) for one in clusters])
+        for name, (key, text) in values.items()
+    }
 
 
 def _backups(backups: Mapping[str, Any]) -> dict[str, tuple[str, Iterable[Sample]]]:

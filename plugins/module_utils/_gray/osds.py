@@ -18,12 +18,14 @@ import time
 from contextlib import suppress
 from functools import lru_cache
 from pathlib import Path
+from typing import Any
 
 from .history import Counters, DiskHistory
 from .model import Disk
 
 INTERVAL_S = 2.0
 TIMEOUT_S = 1.0
+SOCKETS = "run/ceph/ceph-osd.*.asok"
 # BlueStore's counter, and its name in Ceph 16.
 COUNTERS = ("txc_commit_lat", "commit_lat")
 SECTOR = 512
@@ -32,17 +34,22 @@ SYNC_THREAD = b"bstore_kv_sync\n"
 UCRED = struct.Struct("3i")
 
 
+def dump_counters(path: Path, logger: str, **selection: str) -> tuple[int, dict[str, Any]]:
+    """Return an OSD's process ID, and one group of its performance counters."""
+    with socket.socket(socket.AF_UNIX) as connection, connection.makefile("rb") as stream:
+        connection.settimeout(TIMEOUT_S)
+        connection.connect(str(path))
+        pid = UCRED.unpack(connection.getsockopt(socket.SOL_SOCKET, socket.SO_PEERCRED, UCRED.size))[0]
+        command = {"prefix": "perf dump", "logger": logger, **selection, "format": "json"}
+        connection.sendall(json.dumps(command).encode() + b"\0")
+        return pid, json.loads(stream.read(int.from_bytes(stream.read(4), "big"))).get(logger, {})
+
+
 def read_commits(path: Path) -> tuple[int, int, float]:
     """Return an OSD's process ID, the number of its commits, and their total latency in seconds."""
     for counter in COUNTERS:
-        with socket.socket(socket.AF_UNIX) as connection, connection.makefile("rb") as stream:
-            connection.settimeout(TIMEOUT_S)
-            connection.connect(str(path))
-            pid = UCRED.unpack(connection.getsockopt(socket.SOL_SOCKET, socket.SO_PEERCRED, UCRED.size))[0]
-            command = {"prefix": "perf dump", "logger": "bluestore", "counter": counter, "format": "json"}
-            connection.sendall(json.dumps(command).encode() + b"\0")
-            response = json.loads(stream.read(int.from_bytes(stream.read(4), "big")))
-        if found := response.get("bluestore", {}).get(counter):
+        pid, counters = dump_counters(path, "bluestore", counter=counter)
+        if found := counters.get(counter):
             return pid, int(found["avgcount"]), float(found["sum"])
     raise ValueError("no commit latency")
 
@@ -94,7 +101,7 @@ class DiskMeter:
     def update(self) -> None:
         """Read all OSDs. One that does not respond is left out: Ceph itself marks it down."""
         found = []
-        for path in sorted((self._root / "run/ceph").glob("ceph-osd.*.asok")):
+        for path in sorted(self._root.glob(SOCKETS)):
             with suppress(OSError, ValueError, LookupError):
                 found.append(self._read(int(path.name.split(".")[1]), path))
         self.disks = tuple(found)

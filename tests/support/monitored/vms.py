@@ -13,11 +13,11 @@ from pathlib import Path
 
 from tests.support.aged.years import sql
 from tests.support.guests.cloud import Site
+from tests.support.monitored.records import COUNTERS
 from tests.support.zone.api import wait_for
 
 # monitord's defaults: a record of each VM every 30 s, kept for twelve hours.
 PERIOD_S, RECORDS = 30, 1440
-COUNTERS = ("NETRX", "NETTX", "DISKRDBYTES", "DISKWRBYTES", "DISKRDIOPS", "DISKWRIOPS")
 FORECASTS = (
     "CPU_FORECAST",
     "MEMORY_FORECAST",

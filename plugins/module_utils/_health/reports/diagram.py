@@ -114,7 +114,7 @@ class _Drawing:
     def _users(self) -> float:
         """Draw the title, users, virtual IP and load balancers. Return the y coordinate below them."""
         state = "unknown" if self.no_data else HEALTH_LABELS[self.verdict["state"]]
-        words = "not checked" if self.no_data else str(self.verdict["state"]).replace("_", " ")
+        words = "not checked" if self.no_data else str(self.verdict["headline"])
         self._text(MARGIN, 50, str(self.verdict["name"]), "ink", 22, weight=700)
         self._dot(MARGIN + 6, 72, state)
         self._text(MARGIN + 19, 76.5, words, "soft", 13)
@@ -297,6 +297,8 @@ class _Drawing:
     def _card(self, place: _Box, host: Mapping[str, Any], part: Mapping[str, Any]) -> None:
         state = "unknown" if self.no_data else str(part["state"])
         summary = "" if self.no_data else str(part["does"])
+        if any(one["host"] == host["name"] for one in self.verdict["planned"]):
+            state, summary = "deep", "in maintenance"
         x, y = place.x, place.y
         tooltip = ": ".join(item for item in (f"{host['name']} ({host['address']})", summary) if item)
         self.shapes.append(f"<g><title>{escape(tooltip)}</title>")

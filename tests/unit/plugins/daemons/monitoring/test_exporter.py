@@ -181,13 +181,15 @@ def test_status_page_refreshes_and_escapes_html(config, server, clean_browser, t
     cloud = Timeline(tmp_path)
     cloud.record("node1", f"Restarting {HTML} on node2", HTML)
     cloud.run(10, vms(VmStatus(7, HTML, "node2").unprotected("requirements", f"requires {HTML}")))
-    server.evaluator.publish(cloud.snapshot)
+    server.evaluator.publish(cloud.snapshot, cloud.results)
     clean_browser.driver.get(f"http://{SESSION}@{LOOPBACK}:{config.port}/status")
-    server.evaluator.publish(cloud.run(10, down("cache1"), vms(VmStatus(7, HTML, "node2"))).snapshot)
+    clean_browser.driver.find_element(By.CSS_SELECTOR, "#vms summary").click()
+    server.evaluator.publish(cloud.run(10, down("cache1"), vms(VmStatus(7, HTML, "node2"))).snapshot, cloud.results)
     for expected in ("is not protected", "cache1 (10.0.0.6) is unreachable"):
-        clean_browser.wait_until(f"document.querySelector('main').innerText.includes({expected!r})")
-        assert clean_browser.driver.execute_script("return document.body.innerText").count(HTML) >= 2
-        assert clean_browser.driver.find_elements(By.CSS_SELECTOR, "img, main script") == []
+        clean_browser.wait_until(f"document.querySelector('main').textContent.includes({expected!r})")
+        assert clean_browser.driver.execute_script("return document.body.textContent").count(HTML) >= 2
+        assert clean_browser.driver.find_elements(By.CSS_SELECTOR, "img, .live script") == []
+    assert clean_browser.driver.execute_script("return document.getElementById('vms').open")
     assert clean_browser.errors() == []
     server.evaluator.page = ""
     clean_browser.wait_until("!document.getElementById('stale').hidden")

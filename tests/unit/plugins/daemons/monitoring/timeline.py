@@ -64,9 +64,9 @@ class Timeline:
         snapshot = None
         for _step in range(seconds // STEP_S):
             snapshot = evaluate(self.config, scene.results, NOW + self.seconds)
-            self.evaluator.publish(snapshot)
+            self.evaluator.publish(snapshot, scene.results)
             self.history.append(self.evaluator.metrics)
-        self.snapshot = snapshot
+        self.snapshot, self.results = snapshot, scene.results
         return self
 
     def series(self, metric: str) -> list[str]:

@@ -62,9 +62,32 @@ def test_html_report_contains_every_host_and_problem() -> None:
         assert host["name"] in text
         assert host["does"] in text
     for problem in health["problems"]:
-        assert problem["sentence"] in text
+        assert text.count(problem["sentence"]) == 1
         assert problem["next_step"] in text
-    assert health["sentence"] in text
+    assert health["sentence"].partition(". ")[0] in text
+
+
+def test_html_report_begins_with_planned_work_and_room() -> None:
+    planned = [
+        {"host": "node2", "sentence": "node2 is in maintenance.", "next_step": "End <it>."},
+        {"host": None, "sentence": "HA is paused.", "next_step": "Resume it."},
+    ]
+    storage = [{"name": "shared storage", "free": 120 << 30, "full_in_days": 40}]
+    room = {
+        "sentence": "Some is left.",
+        "memory": (19 << 30) - 1,
+        "cpu": 7.5,
+        "largest_vm": 9 << 30,
+        "storage": storage,
+    }
+    health = {**CLOUDS["healthy"], "headline": "in maintenance", "planned": planned, "room": room}
+    top, _title, rest = "|".join(Page(cloud_report(health, "x.html")).text).partition("|Hosts|")
+    for expected in ("|in maintenance|", "End <it>.", "HA is paused.", "|18.9 GiB|", "|7.5|", "|9 GiB|", "40 days"):
+        assert expected in top
+    assert "|node2|maintenance|" in rest
+    assert "node2 (10.0.0.9): in maintenance" in rest
+    unknown = {**room, **dict.fromkeys(("memory", "cpu", "largest_vm"))}
+    assert "120 GiB" in cloud_report({**health, "room": unknown}, "x.html")
 
 
 def test_html_report_flags_the_test_double() -> None:
