@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The model of gray failures on three hyperconverged hosts: runs with random faults, and runs with single pings."""
+"""The model of gray failures on three hyperconverged hosts, from single pings to the measures."""
 
 from __future__ import annotations
 
-from collections import Counter
+from collections import Counter, defaultdict
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, replace
 from itertools import permutations
@@ -26,7 +26,7 @@ TICK_S = 4
 GRAY = ("path", "flapping path", "filter", "size", "loss", "congestion", "disk")
 # "osd" and "oned" are crashes of those daemons.
 FAILURES = ("power", "osd", "oned")
-# The times until an agent has measured a fault, and until a front-end counts a silent node as absent.
+# The times until an agent has measured a slow disk, and until a front-end counts a silent node as absent.
 NOTICE_S, ABSENT_S = 8, 8
 # The limits for relief from a single fault, and for the return of a part that is needed.
 RELIEF_S, RETURN_S = 60, holds.LEASE_S + 2 * TICK_S
@@ -44,9 +44,15 @@ class Fault:
     began: int
     ends: int
 
+    def is_active(self, now: float) -> bool:
+        return self.began <= now < self.ends and (self.kind != "flapping path" or (now - self.began) % 20 < 10)
+
 
 class GrayRun:
     """The hosts, their measures and the faults of one seed."""
+
+    # The round-trip time of the pings from and to one3.
+    delay_s = 0.001
 
     def __init__(self, seed: int) -> None:
         self.random = random = Random(seed)
@@ -63,7 +69,7 @@ class GrayRun:
         self.paused = random.random() < 0.1
         self._heard = {(source, host): 0 for source in HOSTS for host in HOSTS}
         self._reports: dict[tuple[str, str], tuple[Survey, frozenset[str]]] = {}
-        self._affected: dict[str, set[str]] = {}
+        self._histories: dict[tuple[str, str, str], PathHistory] = defaultdict(PathHistory)
         self._diagnosis: tuple[dict[str, Survey], tuple[Suspect, ...]] = {}, ()
         self._since: dict[object, int] = {}
         self._suspected: dict[str, Mapping[str, float]] = {}
@@ -77,23 +83,15 @@ class GrayRun:
         end = max(fault.ends for fault in self.faults)
         self.log.append(f"{self.faults}, paused: {self.paused}")
         while self.now < end or any(map(self._in_force, HOSTS)):
-            self.now += TICK_S
-            if self.now < end + 3 * TICK_S:
-                self._tick()
-                self._check()
-            else:
-                self.holds = {host: holds.expire(self._confirm(host), self.now) for host in HOSTS}
+            self._tick()
+            self._check()
             assert self.now < end + 4 * holds.DISK_HOLD_S, "a measure outlasts its fault"
 
-    def _confirm(self, host: str) -> dict[str, holds.Hold]:
-        """Stand in for the front-ends of a cloud without faults."""
-        return holds.follow(self.holds[host], holds.Advice(safe=dict.fromkeys(self.holds[host], True)), self.now)
-
     def _active(self, *kinds: str) -> list[Fault]:
-        return [one for one in self.faults if one.began <= self.now < one.ends and one.kind in kinds]
+        return [one for one in self.faults if one.kind in kinds and one.is_active(self.now)]
 
     def _has(self, host: str, *kinds: str) -> bool:
-        return not self._affected[host].isdisjoint(kinds)
+        return any(host in fault.hosts for fault in self._active(*kinds))
 
     def _in_force(self, host: str) -> frozenset[str]:
         return frozenset(holds.list_in_force(self.holds[host]))
@@ -109,8 +107,7 @@ class GrayRun:
 
     def _cuts(self, pair: set[str], network: str) -> list[Fault]:
         faults = self._active("path", "flapping path", "filter")
-        on_path = [one for one in faults if set(one.hosts) == pair and one.network == network]
-        return [one for one in on_path if one.kind != "flapping path" or (self.now - one.began) % 20 < 10]
+        return [one for one in faults if set(one.hosts) == pair and one.network == network]
 
     def _reaches(self, source: str, target: str, network: str = "management") -> bool:
         """Return whether TCP works between two hosts."""
@@ -129,27 +126,33 @@ class GrayRun:
             and f"relay {min(one, other)} {max(one, other)}" in self._in_force(relay)
         )
 
-    def _measure_path(self, pair: set[str], network: str) -> Path:
-        path = Path()
-        for fault in self._active(*GRAY, "power"):
-            age = self.now - fault.began
-            if not pair >= set(fault.hosts) or (fault.network != network and fault.kind != "power"):
-                continue
-            if fault.kind in ("path", "filter", "power"):
-                return Path(silent_s=age + 1, outages=1)
-            if fault.kind == "flapping path":
-                path = replace(path, silent_s=age % 20 + 1 if age % 20 < 10 else 0, outages=age // 20 + 1)
-            elif fault.kind == "size" and age >= NOTICE_S:
-                path = replace(path, largest=1400)
-            elif fault.kind in ("loss", "congestion") and age >= NOTICE_S:
-                path = replace(path, loss=0.36, lossy_seconds=NOTICE_S, lost=23)
-        return path
+    def _lose(self, pair: set[str], network: str, size: int, now: float) -> float:
+        """Return the probability that a round trip fails."""
+        faults = [one for one in self.faults if one.is_active(now) and pair >= set(one.hosts)]
+        kinds = {one.kind for one in faults if one.network == network or one.kind == "power"}
+        if kinds & {"path", "flapping path", "filter", "power"} or ("size" in kinds and size > 1400):
+            return 1
+        return 0.36 if kinds & {"loss", "congestion"} else 0
+
+    def _measure_path(self, host: str, peer: str, network: str) -> Path:
+        """Send the pings of the last tick."""
+        history, pair = self._histories[host, peer, network], {host, peer}
+        for now in (quarter / 4 for quarter in range(4 * (self.now - TICK_S), 4 * self.now)):
+            number, sizes = history.begin(now, 1500)
+            for size in sizes:
+                if self.random.random() >= self._lose(pair, network, size, now):
+                    history.record(number, size, 1500, self.delay_s if "one3" in pair else 0.001)
+            history.settle(now)
+        return history.summarize(self.now)
+
+    def _list_ports(self, host: str, network: str) -> tuple[Port, ...]:
+        errors = any(one.hosts == (host,) and one.network == network for one in self._active("loss"))
+        return (Port("eth0", 0.2 * errors),)
 
     def _measure_link(self, host: str, network: str) -> Link:
-        paths = {peer: self._measure_path({host, peer}, network) for peer in HOSTS if peer != host}
-        errors = any(one.hosts == (host,) and one.network == network for one in self._active("loss"))
+        paths = {peer: self._measure_path(host, peer, network) for peer in HOSTS if peer != host}
         # The migrations fill the host's port.
-        return Link("eth0", 1500, paths, 0, "vms" in self._in_force(host), (Port("eth0", 0.2 * errors),))
+        return Link("eth0", 1500, paths, 0, "vms" in self._in_force(host), self._list_ports(host, network))
 
     def _survey(self, host: str) -> Survey:
         links = {name: self._measure_link(host, name) for name in self.networks}
@@ -198,8 +201,7 @@ class GrayRun:
         return replace(view, ceph=replace(ceph, stoppable=candidates if len(candidates | down) < 2 else frozenset()))
 
     def _tick(self) -> None:
-        active = self._active(*GRAY, *FAILURES)
-        self._affected = {host: {fault.kind for fault in active if host in fault.hosts} for host in HOSTS}
+        self.now += TICK_S
         before = {host: self._in_force(host) for host in HOSTS}
         surveys = {host: self._survey(host) for host in HOSTS}
         # All front-ends decide before any node acts, as they may in a race.
@@ -257,14 +259,13 @@ class GrayRun:
 
 
 class PingRun(GrayRun):
-    """A cloud whose surveys come from single pings. Every check of a detour fails, as it may under load."""
+    """A cloud with one network and a given loss of pings. Every check of a detour fails, as it may under load."""
 
     def __init__(self, seed: int, loss: Callable[[set[str], int, float], float], delay_s: float = 0.001) -> None:
         """`loss` gives the probability that a round trip fails, from its hosts, its size and the time."""
         super().__init__(seed)
         self.networks, self.faults, self.paused = {"management": self.networks["management"]}, [], False
-        self._loss, self._delay_s = loss, delay_s
-        self._histories = {pair: PathHistory() for pair in permutations(HOSTS, 2)}
+        self._loss, self.delay_s = loss, delay_s
         # The seconds in which anything was suspect.
         self.suspected_s = 0
         # The ports of one3, which its migrations fill.
@@ -273,24 +274,14 @@ class PingRun(GrayRun):
     def play_for(self, seconds: int) -> None:
         """Run, after some faultless seconds."""
         while self.now < seconds:
-            self.now += TICK_S
-            for (source, target), history in self._histories.items():
-                for quarter in range(4 * (self.now - TICK_S), 4 * self.now):
-                    self._ping({source, target}, history, quarter / 4)
             self._tick()
             self.suspected_s += TICK_S * bool(self._diagnosis[1])
 
-    def _ping(self, pair: set[str], history: PathHistory, now: float) -> None:
-        number, sizes = history.begin(now, 1500)
-        for size in sizes:
-            if now < ONSET_S or self.random.random() >= self._loss(pair, size, now):
-                history.record(number, size, 1500, self._delay_s if "one3" in pair else 0.001)
-        history.settle(now)
+    def _lose(self, pair: set[str], network: str, size: int, now: float) -> float:
+        return self._loss(pair, size, now) if now >= ONSET_S else 0
 
-    def _measure_link(self, host: str, network: str) -> Link:
-        paths = {peer: self._histories[host, peer].summarize(self.now) for peer in HOSTS if peer != host}
-        ports = tuple(self.ports) if host == "one3" else ()
-        return Link("eth0", 1500, paths, 0, "vms" in self._in_force(host), ports)
+    def _list_ports(self, host: str, network: str) -> tuple[Port, ...]:
+        return tuple(self.ports) if host == "one3" else ()
 
     def _fails_check(self, source: str, target: str, network: str) -> bool:
         return True
