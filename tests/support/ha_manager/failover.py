@@ -15,8 +15,7 @@ import tempfile
 import threading
 import time
 import xmlrpc.client
-from collections.abc import Iterator
-from contextlib import ExitStack, contextmanager
+from contextlib import ExitStack
 from pathlib import Path
 from random import Random
 from statistics import median
@@ -24,8 +23,9 @@ from statistics import median
 from plugins.daemons.lib.ssh import PID_DIRECTORY
 from plugins.daemons.vm_failover.agent.protocol import CEPH, SHARE, Report
 from plugins.daemons.vm_failover.decide.state import BLOCKLISTED
-from tests.support.doubles.servers import Fake, success
-from tests.support.ha_manager.installation import Leader, serve_agents, write_config, write_credentials
+from tests.support.doubles.oned import Oned
+from tests.support.doubles.servers import success
+from tests.support.ha_manager.installation import run_manager, write_config
 from tests.support.ha_manager.model.api import Api
 from tests.support.ha_manager.model.cloud import Cloud
 from tests.support.pace import wait_until
@@ -61,10 +61,13 @@ PROGRAMS = {
 }
 
 
-class TimedOned(Leader):
+class TimedOned(Oned):
     """The simulator's oned in real time. It makes one write at a time, and notes when node0 is fenced and VMs move."""
 
     def __init__(self) -> None:
+        super().__init__(state=3, server_id=0, term=1)
+        # oned's MAX_CONN_BACKLOG. With Python's default of 5, parallel calls would lose a second.
+        self.fake.server.socket.listen(15)
         self.cloud = Cloud(Random(0), 2, VMS, ["ceph"])
         self.cloud.slots, self.node0 = VMS, self.cloud.hosts[0]
         for vm in self.cloud.vms:
@@ -109,19 +112,8 @@ def connect_node0(connected: bool) -> None:
     subprocess.run(["ip", "address", "replace" if connected else "delete", address, "dev", "lo"], check=True)
 
 
-@contextmanager
-def running(
-    *command: str, env: dict[str, str] | None = None, executable: str | None = None
-) -> Iterator[subprocess.Popen[bytes]]:
-    with subprocess.Popen(command, env=env, executable=executable) as process:
-        try:
-            yield process
-        finally:
-            process.kill()
-
-
 def configure(directory: Path, endpoint: str, dead_bmc: bool) -> dict[str, str]:
-    """Write the manager's files and the simulated programs, and return its environment."""
+    """Write the manager's files and the simulated programs, and return the variables that these need."""
     write_config(
         directory,
         endpoint,
@@ -135,21 +127,19 @@ def configure(directory: Path, endpoint: str, dead_bmc: bool) -> dict[str, str]:
     for name, script in PROGRAMS.items():
         (directory / "bin" / name).write_text(f"#!/bin/bash\n{script}\n")
         (directory / "bin" / name).chmod(0o755)
-    paths = {"DOMAINS": f"{directory}/domains", "PATH": f"{directory}/bin:{os.environ['PATH']}"}
-    return {**os.environ, **write_credentials(directory, ADDRESSES), **paths}
+    return {"DOMAINS": f"{directory}/domains", "PATH": f"{directory}/bin:{os.environ['PATH']}"}
 
 
 def run_trial(dead_bmc: bool) -> tuple[float, float, float]:
     """Return the seconds from failure and from fencing to the last order, and from return to release."""
     with ExitStack() as stack:
         directory = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="nebula-bench-")))
-        oned = TimedOned()
-        server = stack.enter_context(Fake(oned.handle))
-        # oned's MAX_CONN_BACKLOG. With Python's default of 5, parallel calls would lose a second.
-        server.server.socket.listen(15)
-        environment, domains, reports = configure(directory, server.url, dead_bmc), directory / "domains", []
+        oned = stack.enter_context(TimedOned())
+        variables, domains, reports = configure(directory, oned.url, dead_bmc), directory / "domains", []
         for number in range(VMS):
-            qemu = stack.enter_context(running(f"guest=one-{number},debug-threads=on", "600", executable="sleep"))
+            command = f"guest=one-{number},debug-threads=on", "600"
+            qemu = stack.enter_context(subprocess.Popen(command, executable="sleep"))
+            stack.callback(qemu.kill)
             qemu.send_signal(signal.SIGSTOP)
             (domains / f"one-{number}.pid").write_text(f"{qemu.pid}\n")
 
@@ -160,8 +150,7 @@ def run_trial(dead_bmc: bool) -> tuple[float, float, float]:
             return Report(1000.0, vms, storage={SHARE: 1000.0, CEPH: 1000.0})
 
         connect_node0(True)
-        stack.enter_context(serve_agents(ADDRESSES, report))
-        stack.enter_context(running(sys.executable, str(installed("vm_failover", "cli")), env=environment))
+        stack.enter_context(run_manager(directory, ADDRESSES, report, **variables))
         wait_until("the manager watches node0", lambda: reports.count("node0") >= 3)
         connect_node0(False)
         failed, oned.node0.reachable = time.monotonic(), False

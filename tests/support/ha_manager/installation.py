@@ -1,10 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What the HA manager needs outside the simulator: its files, a leader, and node agents on real sockets."""
+"""What the HA manager needs outside the simulator: its files, its process, and node agents on real sockets."""
 
 from __future__ import annotations
 
 import json
+import os
 import socket
+import subprocess
+import sys
 import threading
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import ExitStack, contextmanager, suppress
@@ -13,17 +16,9 @@ from pathlib import Path
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.agent.protocol import PORT, Channel, Order, ProtocolError
 
 from tests.support.doubles.oned import SESSION
+from tests.support.programs import installed
 
 KEY = b"key-of-the-agents"
-
-
-class Leader:
-    """For a mock oned that leads its zone."""
-
-    def _zone_raftstatus(self) -> str:
-        numbers = {"SERVER_ID": 0, "STATE": 3, "TERM": 1, "VOTEDFOR": 0, "COMMIT": 1, "LOG_INDEX": 1, "LOG_TERM": 1}
-        values = "".join(f"<{tag}>{value}</{tag}>" for tag, value in numbers.items())
-        return f"<RAFT>{values}<FEDLOG_INDEX>-1</FEDLOG_INDEX></RAFT>"
 
 
 def write_config(directory: Path, endpoint: str, addresses: Mapping[str, str], **more: object) -> str:
@@ -44,18 +39,11 @@ def write_config(directory: Path, endpoint: str, addresses: Mapping[str, str], *
     return str(directory / "config")
 
 
-def write_credentials(directory: Path, addresses: Mapping[str, str]) -> dict[str, str]:
-    """Write oned's session and the agents' keys, and return the environment variables of the manager's process."""
-    (directory / "auth").write_text(SESSION)
-    (directory / "keys").mkdir()
-    for name in addresses:
-        (directory / "keys" / name).write_bytes(KEY)
-    return {"VM_FAILOVER_CONFIG": f"{directory}/config", "VM_FAILOVER_AUTH": f"{directory}/auth"}
-
-
 @contextmanager
-def serve_agents(addresses: Mapping[str, str], report: Callable[[str], object]) -> Iterator[None]:
-    """Answer each order with `report` of the node's name."""
+def run_manager(
+    directory: Path, addresses: Mapping[str, str], report: Callable[[str], object], **variables: str
+) -> Iterator[subprocess.Popen[bytes]]:
+    """Run the manager that `write_config` has set up. The agents answer each order with `report` of their node."""
 
     def converse(connection: socket.socket, name: str) -> None:
         with connection, suppress(OSError, ProtocolError):
@@ -69,9 +57,16 @@ def serve_agents(addresses: Mapping[str, str], report: Callable[[str], object]) 
             while True:
                 threading.Thread(target=converse, args=(server.accept()[0], name), daemon=True).start()
 
+    (directory / "auth").write_text(SESSION)
+    (directory / "keys").mkdir()
+    variables |= {"VM_FAILOVER_CONFIG": f"{directory}/config", "VM_FAILOVER_AUTH": f"{directory}/auth"}
     with ExitStack() as stack:
         for name, address in addresses.items():
+            (directory / "keys" / name).write_bytes(KEY)
             server = stack.enter_context(socket.create_server((address, PORT)))
             stack.callback(server.shutdown, socket.SHUT_RDWR)
             threading.Thread(target=accept, args=(server, name), daemon=True).start()
-        yield
+        command = sys.executable, installed("vm_failover", "cli")
+        manager = stack.enter_context(subprocess.Popen(command, env=os.environ | variables))
+        stack.callback(manager.kill)
+        yield manager

@@ -15,6 +15,7 @@ from ansible_collections.nebula.ha.plugins.module_utils._placement.reservations 
 )
 from ansible_collections.nebula.ha.plugins.module_utils._placement.scheduler import Guest, Node, parse_nodes
 
+from .model.api import tags
 from .states import GIB, record, vm
 
 # A server with all roles and four OSDs.
@@ -60,11 +61,9 @@ class Site:
                 "MEM_USAGE": sum(guest.memory for guest in own),
                 "CPU_USAGE": sum(guest.cpu for guest in own),
             }
-            hosts += (
-                f"<HOST><ID>{number}</ID><NAME>node{number}</NAME><STATE>2</STATE><CLUSTER_ID>0</CLUSTER_ID>"
-                f"<HOST_SHARE>{_render(share.items())}</HOST_SHARE><VMS>{_render(('ID', one.id) for one in own)}</VMS>"
-                f"<TEMPLATE>{_render(template.items())}</TEMPLATE></HOST>"
-            )
+            head = tags(ID=number, NAME=f"node{number}", STATE=2, CLUSTER_ID=0)
+            vms = "".join(tags(ID=guest.id) for guest in own)
+            hosts += tags(HOST=head + tags(HOST_SHARE=tags(**share), VMS=vms, TEMPLATE=tags(**template)))
         return f"<HOST_POOL>{hosts}</HOST_POOL>"
 
     @property
@@ -87,7 +86,3 @@ class Site:
         for name, changes in found.changes.items():
             self.templates[int(name[-1])].update({key: new for key, (_old, new) in changes.items()})
         return found
-
-
-def _render(values: Iterable[tuple[str, object]]) -> str:
-    return "".join(f"<{name}>{value}</{name}>" for name, value in values)

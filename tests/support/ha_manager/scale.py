@@ -14,7 +14,7 @@ import tempfile
 import time
 from contextlib import suppress
 from copy import deepcopy
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from pathlib import Path
 from xml.etree import ElementTree
 
@@ -22,18 +22,16 @@ from plugins.daemons.vm_failover.account import Account
 from plugins.daemons.vm_failover.agent.protocol import SHARE, Report
 from plugins.daemons.vm_failover.config import Config
 from plugins.daemons.vm_failover.decide.rules import decide
-from plugins.daemons.vm_failover.decide.state import OFF
 from plugins.daemons.vm_failover.observe.monitor import Observation
 from plugins.daemons.vm_failover.observe.observer import FULL_POLL_S, Observer
 from plugins.daemons.vm_failover.service import BUSY_S
 from plugins.module_utils._api.client import Client
-from plugins.module_utils._placement.scheduler import UNKNOWN
-from tests.support.doubles.oned import SESSION, ApiDispatcher
-from tests.support.ha_manager.installation import Leader, serve_agents, write_config, write_credentials
-from tests.support.programs import installed
+from tests.support.doubles.oned import SESSION, Oned
+from tests.support.doubles.pools import Pools
+from tests.support.ha_manager.installation import run_manager, write_config
 
 NODES, VMS, GROUPS = 50, 2000, 200
-MAX_IDLE_SHARE, MAX_MEMORY_MB, MAX_DECISION_S = 0.05, 200, 1.0
+MAX_IDLE_SHARE, MAX_MEMORY_MB = 0.05, 200
 STARTUP_S = 30.0
 ADDRESSES = {f"node{n}": f"127.0.1.{n + 1}" for n in range(NODES)}
 FIXTURES = Path(__file__).resolve().parents[2] / "unit/fixtures"
@@ -64,7 +62,7 @@ def list_ids(numbers: range) -> str:
 
 
 @dataclass
-class Zone(ApiDispatcher, Leader):
+class Zone(Oned, Pools):
     """A read-only oned with anti-affine VM pairs. One VM name makes Python use 4 bytes per character for the pool."""
 
     def __post_init__(self) -> None:
@@ -108,18 +106,8 @@ class Zone(ApiDispatcher, Leader):
         )
         return f"<VM_GROUP_POOL>{''.join(groups)}</VM_GROUP_POOL>"
 
-    def _datastorepool_info(self) -> str:
-        store = "<ID>0</ID><NAME>system</NAME><TEMPLATE><SHARED>YES</SHARED></TEMPLATE>"
-        return f"<DATASTORE_POOL><DATASTORE>{store}</DATASTORE></DATASTORE_POOL>"
-
-    def _clusterpool_info(self) -> str:
-        return "<CLUSTER_POOL/>"
-
     def _userpool_info(self) -> str:
         return "<USER_POOL/>"
-
-    def _zone_info(self, _zone: int, _decrypt: bool) -> str:
-        return "<ZONE><TEMPLATE/></ZONE>"
 
 
 def report_of(node: int) -> Report:
@@ -139,34 +127,15 @@ def measure_share(manager: subprocess.Popen[bytes], seconds: float) -> float:
     return (used() - before) / (time.monotonic() - began)
 
 
-def measure_decisions(config: Config) -> tuple[float, dict[str, float]]:
-    """Return the CPU seconds for reading the whole zone, and for the decision in each situation."""
+def measure_reading(config: Config) -> float:
+    """Return the CPU seconds for reading the whole zone."""
     oned = Client(config.endpoint, SESSION, 60.0)
     reports = {f"node{n}": report_of(n) for n in range(NODES)}
     began = time.thread_time()
-    healthy = Observer(config, oned, Account(oned)).read(Observation(reports=reports, last_reports=reports))
-    reading = time.thread_time() - began
-    fenced = replace(
-        healthy,
-        guests=[replace(guest, state=UNKNOWN) if guest.node == 0 else guest for guest in healthy.guests],
-        marks={"node0": OFF},
-        unresponsive={"node0": 20.0},
-        reports={name: report for name, report in reports.items() if name != "node0"},
-    )
-    lost = {name: replace(one, running=frozenset(), failed=one.running) for name, one in reports.items()}
-    situations = {
-        "all VMs run": (healthy, 0),
-        "a node is fenced": (fenced, VMS // NODES),
-        "cold start": (replace(healthy, reports=lost, last_reports=lost), VMS),
-    }
-    seconds = {}
-    for name, (state, expected) in situations.items():
-        began = time.thread_time()
-        steps = decide(state, config.policy).steps
-        seconds[name] = time.thread_time() - began
-        if len(steps) != expected:
-            sys.exit(f"Expected {expected} steps if {name}, but the decision has {len(steps)}.")
-    return reading, seconds
+    state = Observer(config, oned, Account(oned)).read(Observation(reports=reports, last_reports=reports))
+    seconds = time.thread_time() - began
+    assert not decide(state, config.policy).steps, "the manager would not be idle"
+    return seconds
 
 
 def main() -> int:
@@ -178,35 +147,26 @@ def main() -> int:
 
     with (
         tempfile.TemporaryDirectory(prefix="nebula-bench-") as directory,
-        Zone() as zone,
-        serve_agents(ADDRESSES, report),
+        Zone(state=3, server_id=0, term=1, datastores={0: {"SHARED": "YES"}}) as zone,
     ):
         config = Config.read(write_config(Path(directory), zone.url, ADDRESSES, witnesses=[]))
         print(f"{NODES} nodes, {VMS} VMs ({sum(map(len, zone.vms)) / 1e6:.0f} MB), {GROUPS} VM groups", flush=True)
-        reading, decisions = measure_decisions(config)
-        for name, seconds in decisions.items():
-            print(f"Decision, {name}: {seconds:.3f} s of CPU (target: {MAX_DECISION_S:g} s)")
+        reading = measure_reading(config)
         print(f"Reading the whole zone: {reading:.2f} s of CPU", flush=True)
-        files = write_credentials(Path(directory), ADDRESSES)
-        manager = subprocess.Popen([sys.executable, installed("vm_failover", "cli")], env={**os.environ, **files})
-        try:
+        with run_manager(Path(directory), ADDRESSES, report) as manager:
             measure_share(manager, STARTUP_S)
             print(f"CPU after a change: {measure_share(manager, BUSY_S - STARTUP_S):.1%} of a core", flush=True)
             measure_share(manager, 10.0)
             zone.calls.clear()
             idle = measure_share(manager, FULL_POLL_S)
             memory = int(Path(f"/proc/{manager.pid}/status").read_text().partition("VmHWM:")[2].split()[0]) / 1000
-        finally:
-            manager.terminate()
-            manager.wait()
     if "vmpool.infoextended" not in zone.calls:
         # The manager reads all VMs less often on a busy host. Count the worst case.
         idle += reading / FULL_POLL_S
     print(f"CPU when idle: {idle:.1%} of a core (target: {MAX_IDLE_SHARE:.0%}), {len(zone.calls)} calls a minute")
     print(f"Peak memory: {memory:.0f} MB (target: {MAX_MEMORY_MB} MB)")
     print(f"Reports per agent: {min(reports.values())} to {max(reports.values())}")
-    met = idle < MAX_IDLE_SHARE and memory < MAX_MEMORY_MB and max(decisions.values()) < MAX_DECISION_S
-    return 0 if met and all(reports.values()) else 1
+    return 0 if idle < MAX_IDLE_SHARE and memory < MAX_MEMORY_MB and all(reports.values()) else 1
 
 
 if __name__ == "__main__":

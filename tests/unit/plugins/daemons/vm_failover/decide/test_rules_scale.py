@@ -25,8 +25,10 @@ from tests.support.ha_manager.states import (
 from tests.support.pace import slowness
 
 HOSTS = [Node(number, f"node{number}", 0, True, 64 * GIB, 6400) for number in range(50)]
+REQUIREMENTS = "CLUSTER_ID = 100 | CLUSTER_ID = 0"
 GUESTS = [
-    vm(number, record(node=number % 50), priority=number % 3, images=(f"one/{number}",)) for number in range(2000)
+    vm(number, record(node=number % 50), priority=number % 3, images=(f"one/{number}",), requirements=REQUIREMENTS)
+    for number in range(2000)
 ]
 GROUPS = [
     VmGroup(first, f"group{first}", (Role("web", frozenset(range(first, first + 4)), "ANTI_AFFINED"),))
