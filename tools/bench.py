@@ -20,7 +20,7 @@
     python tools/bench.py aged            the slowest write in a new cloud and after three years; needs ONE_SOURCE
     python tools/bench.py upgrade         the closed API of an upgrade beside a cold start; also needs ONE_NEXT_SOURCE
     python tools/bench.py debian          the guests' longest pause in Debian's upgrade; also needs ONE_DEBIAN_SOURCE
-    python tools/bench.py monitoring      probes, records and writes with 200 simulated VMs; needs ONE_SOURCE
+    python tools/bench.py monitoring      probes and writes with 200 simulated VMs, and top with 500; needs ONE_SOURCE
     python tools/bench.py scale           the HA manager with 50 nodes and 2,000 VMs; needs no lab
     python tools/bench.py failover        a simulated node with 30 VMs and a dead BMC fails and returns; needs no lab
     python tools/bench.py imports         users' confined imports of images beside the driver's; needs ONE_SOURCE
@@ -466,7 +466,7 @@ def monitoring() -> bool:
     """Measure the monitoring of many VMs. Return whether all tests passed."""
     passed, records = trials("monitoring", {"PYTEST_ADDOPTS": "-k 'test_0_install or test_monitoring_cost'"})
     rows = [[name, str(value)] for record in records for name, value in record.items()]
-    print("\nThe monitoring of 200 VMs", *aligned([["MEASURE", "RESULT"], *rows]), sep="\n")
+    print("\nThe monitoring of many VMs", *aligned([["MEASURE", "RESULT"], *rows]), sep="\n")
     return passed
 
 

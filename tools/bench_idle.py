@@ -38,6 +38,8 @@ VMS = 2
 # The period of the nodes' slowest frequent probe, MONITOR_HOST.
 SECONDS = 120
 MIN_PERCENT = 0.1
+# The target for the CPU time of all hosts, as a multiple of the baseline's.
+TARGET_RATIO = 1.05
 # The instances of a template share a slice.
 OURS = ("nebula-", "system-nebula")
 # Our units that only run a packaged program.
@@ -89,6 +91,7 @@ def compare_idle(lab: Lab, step: str, report: Callable[[str], None]) -> None:
         baseline = json.loads(path.read_text())
         for key in ("all", "ours", "programs"):
             report(f"ratio of CPU time, {key}: {percent[key] / baseline[key]:.2f}")
+        report(f"the target for all is at most {TARGET_RATIO}")
     measure_status(lab, report)
 
 
@@ -118,6 +121,9 @@ def measure_status(lab: Lab, report: Callable[[str], None]) -> None:
 
 class IdleBench(Bench):
     """Sample the CPU time after each timed run, by when the services that were restarted before it have settled."""
+
+    # Release 0.10.0.
+    baseline_format = 8
 
     @property
     def inventory(self) -> Path:

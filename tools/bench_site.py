@@ -23,6 +23,7 @@ import time
 from collections.abc import Sequence
 from dataclasses import asdict, dataclass
 from pathlib import Path
+from typing import ClassVar
 
 from lab.hosts import state
 from lab.hosts.inventory import read_lab
@@ -30,7 +31,6 @@ from lab.hosts.plan import Lab, LabError
 from lab.hosts.state import CHECKOUT
 from lab.molecule import earlier
 
-BASELINE_FORMAT = 7
 LAYOUTS = {
     # Both commits accept this inventory once it is ported. Those of later formats describe only the lab's hosts.
     "hyperconverged": CHECKOUT / "molecule/takeover/format3/inventory",
@@ -81,6 +81,7 @@ class Bench:
 
     layout: str
     lab: Lab
+    baseline_format: ClassVar[int] = 7
 
     @property
     def inventory(self) -> Path:
@@ -161,7 +162,7 @@ class Bench:
 
     def measure(self) -> None:
         """Print the timings of both commits. The progress is stored in the lab's directory, for resuming."""
-        baseline, path = earlier.checkout(BASELINE_FORMAT), self.lab.folder / "bench.json"
+        baseline, path = earlier.checkout(self.baseline_format), self.lab.folder / "bench.json"
         if path.exists():
             self.report(f"continuing on the lab {self.lab.name}")
         else:

@@ -1,4 +1,4 @@
-"""The monitoring of 200 simulated VMs on the two survivors of a failover. `make bench ROUNDS=monitoring` prints it."""
+"""The monitoring of simulated VMs on the two survivors of a failover. `make bench ROUNDS=monitoring` prints it."""
 
 import statistics
 import timeit
@@ -14,11 +14,13 @@ from tests.support.zone.api import wait_for
 
 pytestmark = pytest.mark.soak
 VMS, ROUNDS = 200, 2
+TOP_VMS, TOP_S = 500, 1.0
+TIME_TOP = "bash -c 'TIMEFORMAT=%R; for _ in {1..11}; do time nebula-ha top &>/dev/null || exit; done' 2>&1"
 
 
 def record(figures, values):
     bench.store("monitoring", values)
-    figures.append(f"Monitoring of {VMS} VMs: {values}")
+    figures.append(f"Monitoring: {values}")
 
 
 def test_node_reports_on_100_vms_without_waiting_for_all_forecasts(site, figures):
@@ -52,3 +54,15 @@ def test_twelve_hours_of_records_cost_no_write_or_report(site, figures):
         }
     record(figures, values)
     assert [(one.failures, one.elections) for one in writes] == [([], 0)] * ROUNDS
+
+
+def test_top_ranks_500_vms_within_a_second(site, figures):
+    """The VMs are on hold, so top reads all their records, but ranks them only by space."""
+    follower = next(host.name for host in site.lab.of("frontends") if host != site.leader())
+    with vms.simulate(site, TOP_VMS) as numbers:
+        # Writing the history took minutes. Each call must find as many recent records as with running VMs.
+        vms.sql(site, site.leader().name, "".join(vms.RECENT.format(number, vms.PERIOD_S) for number in numbers))
+        seconds = statistics.median(map(float, site.shell(follower, TIME_TOP, 300).split()))
+        assert len(ET.fromstring(site.call("one.vmpool.monitoring", ALL_OWNERS, 4 * vms.PERIOD_S))) >= 4 * TOP_VMS
+    record(figures, {f"top_of_{TOP_VMS}_vms_s": seconds})
+    assert seconds < TOP_S

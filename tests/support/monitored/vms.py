@@ -9,6 +9,7 @@ import uuid
 import xml.etree.ElementTree as ET
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
+from itertools import batched, cycle
 from pathlib import Path
 
 from tests.support.aged.years import sql
@@ -35,6 +36,11 @@ FILL = """
 SELECT last_poll, body INTO @time, @body FROM vm_monitoring WHERE vmid = {0} ORDER BY last_poll LIMIT 1;
 INSERT INTO vm_monitoring SELECT {0}, @time - {1} * seq, @body FROM seq_1_to_{2};
 """
+# Four records from now on, which all count as recent for four periods.
+RECENT = """
+SELECT body INTO @body FROM vm_monitoring WHERE vmid = {0} ORDER BY last_poll LIMIT 1;
+REPLACE INTO vm_monitoring SELECT {0}, UNIX_TIMESTAMP() + {1} * seq, @body FROM seq_0_to_3;
+"""
 
 
 def probe(site: Site, node: str, count: int) -> tuple[float, float, int, int]:
@@ -46,11 +52,13 @@ def probe(site: Site, node: str, count: int) -> tuple[float, float, int, int]:
 
 
 def report(site: Site, numbers: Sequence[int], cpu: int) -> int:
-    """Send a report on half of the VMs from each of two nodes. Return the bytes of the larger one."""
+    """Send reports on at most 100 VMs each, in turn from two nodes. Return the bytes of the largest."""
     chance, leader, sizes = random.Random(cpu), site.leader().address, []
-    for half, host in enumerate(ET.fromstring(site.call("one.hostpool.info"))[:2]):
+    for batch, host in zip(
+        batched(numbers, 100, strict=False), cycle(ET.fromstring(site.call("one.hostpool.info"))[:2])
+    ):
         lines = ""
-        for number in numbers[half::2]:
+        for number in batch:
             values = {"CPU": cpu, **{name: chance.getrandbits(36) for name in ("MEMORY", *COUNTERS)}}
             forecasts = {name: round(chance.uniform(0, 10**6), 2) for name in FORECASTS}
             text = "".join(f'{name}="{value}"\n' for name, value in {**values, **forecasts}.items())

@@ -26,7 +26,7 @@ Usage = Mapping[str, Any]
 
 MONITORD_CONF = Path("/etc/one/monitord.conf")
 DEFAULT_PERIOD_S = 30
-# The probes' periods that are read. A probe's own run time lengthens them.
+# The periods that are read. Two would do, but a node with many VMs takes longer than one for its probe.
 PERIODS = 4
 ALL, ACTIVE = -1, "3"
 KIB, MIB = 2**10, 2**20
