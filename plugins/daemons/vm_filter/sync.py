@@ -19,6 +19,7 @@ from ...module_utils._api.model import template_text
 from ...module_utils._opennebula.paths import LEADER_MARKER, ONE_AUTH
 from ..lib import resident, ssh
 from ..lib.journal import WARNING, log
+from ..lib.refusals import logging_refusal
 from .drops import PREFIX
 from .zone import read_zone
 
@@ -98,13 +99,9 @@ class Publisher:
         """Set and clear the VMs' attribute ERROR, which the web interfaces show. Never clear another error."""
         for vm in {vm for vm, _text in messages.items() ^ self._told.items()}:
             record = self._fetch("one.vmpool.info", ALL_OWNERS, int(vm), int(vm), ALL)
-            try:
+            with logging_refusal(f"Cannot update the message of VM {vm}"):
                 if vm in messages or record.findtext(f"VM[ID='{vm}']/USER_TEMPLATE/ERROR", "").startswith(PREFIX):
                     self._oned.call("one.vm.update", int(vm), template_text({"ERROR": messages.get(vm, "")}), MERGE)
-            except CallError as error:
-                if not error.refused:
-                    raise
-                log(f"Cannot update the message of VM {vm}: {error.failure.detail}", WARNING)
         self._told = dict(messages)
 
 

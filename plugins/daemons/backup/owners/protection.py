@@ -11,11 +11,10 @@ from __future__ import annotations
 
 import threading
 
-from ....module_utils._api.client import CallError
 from ...lib.cloud.model import FOREVER, RETAINED, number
 from ...lib.cloud.system import CloudError
 from ...lib.cloud.zone import Zone
-from ...lib.journal import WARNING, log
+from ...lib.refusals import logging_refusal
 from .. import backup_job, upkeep
 from ..config import Config
 from ..restic import Repository
@@ -72,12 +71,8 @@ def reclaim_vms(zone: Zone) -> None:
         own = {number(vm, "ID") for vm in records if number(vm, "UID") == number(job, "UID")}
         if own.issuperset(backup_job.list_members(job)):
             continue
-        try:
+        # The job's owner may have deleted or locked it meanwhile, which must not end the run.
+        with logging_refusal(f"Cannot take other users' VMs out of the backup job {number(job, 'ID')}"):
             if job.find("LOCK") is not None:
                 zone.call("one.backupjob.unlock", number(job, "ID"))
             backup_job.Job(zone, number(job, "ID")).keep(own)
-        except CallError as error:
-            # The job's owner may have deleted or locked it meanwhile, which must not end the run.
-            if not error.refused:
-                raise
-            log(f"Cannot take other users' VMs out of the backup job {number(job, 'ID')}: {error}", WARNING)

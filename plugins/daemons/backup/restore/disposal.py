@@ -14,11 +14,11 @@ import time
 from collections.abc import Iterable
 from xml.etree.ElementTree import Element
 
-from ....module_utils._api.client import CallError
 from ...lib.cloud.model import DONE, READY, USED_PERSISTENT, Image, number
 from ...lib.cloud.writer import set_stage
 from ...lib.cloud.zone import Zone
-from ...lib.journal import WARNING, log
+from ...lib.journal import log
+from ...lib.refusals import logging_refusal
 from ..state import RESTORED_ATTRIBUTE
 from .vm_template import DISPOSABLE_ATTRIBUTE
 
@@ -71,7 +71,7 @@ def dispose(zone: Zone) -> None:
         return
     templates = zone.pool("template")
     for image in marked:
-        try:
+        with logging_refusal(f"The restored image {image} stays"):
             item = zone.read("one.image.info", image.id)
             vm = find_vm(Image.parse(item))
             fate = decide(item, zone.record(vm), templates, time.time()) if vm >= 0 else Fate.WAIT
@@ -80,10 +80,6 @@ def dispose(zone: Zone) -> None:
                 log(f"Deleting the image {image}, a restored disk of the terminated VM {vm}")
             elif fate is Fate.KEEP and item.find("LOCK") is None:
                 set_stage(zone, image.id)
-        except CallError as error:
-            if not error.refused:
-                raise
-            log(f"The restored image {image} stays: {error}", WARNING)
 
 
 class Disposal:
