@@ -8,6 +8,8 @@ bugfixes:
   - vm_failover - A node that dies after its agent has given up a revoked watchdog lease is reported for manual fencing.
   - vm_failover - A VM whose migration was recorded but never began can fail over. OpenNebula rejected each move.
   - vm_failover - A terminated VM that still runs on another node is also destroyed while its recorded node is down.
-  - vm_failover - A new leader waits up to 5 s for the nodes' first reports. It could reopen a node that was shutting down.
-  - vm_failover - A moved VM that fails to start is not retried before Ceph has said whether it is full.
+  - vm_failover - A closed node takes new VMs only once its agent reports. A new leader could reopen one that was shutting down.
+  - vm_failover - A VM with a wrong record no longer starts twice if the node that runs it falls silent, also after a change of leader.
+  - vm_failover - A VM is not resumed or retried before Ceph has said whether it is full.
+  - vm_failover - A malformed ``NEBULA_HA_UNLOCKED`` no longer stops the HA manager and ``status``.
   - vm_failover - An undeployed VM whose node dies while it boots again fails over.

@@ -163,12 +163,10 @@ def pause_ha(config: Config, oned: Client, dry_run: bool, seconds: int | None = 
         print("HA is already paused.")
     elif dry_run:
         print("HA would be paused.")
-    elif seconds is not None:
-        leader.retry(config, oned, lambda: pause.set_pause(oned, TIMED, seconds=seconds))
-        print(f"HA is now paused for {seconds} s: no node is fenced and no VM is restarted.", flush=True)
     else:
-        leader.retry(config, oned, lambda: pause.set_pause(oned, OPERATOR))
-        print("HA is now paused: no node is fenced and no VM is restarted.", flush=True)
+        reason, duration = (OPERATOR, "") if seconds is None else (TIMED, f" for {seconds} s")
+        leader.retry(config, oned, lambda: pause.set_pause(oned, reason, seconds=seconds or 0))
+        print(f"HA is now paused{duration}: no node is fenced and no VM is restarted.", flush=True)
     return 0 if dry_run or _await_disarming(config, oned) else 1
 
 

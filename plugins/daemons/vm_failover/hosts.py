@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass
 from functools import lru_cache
@@ -34,9 +35,14 @@ def format_lease(lease: Lease | None) -> str:
     return f"{lease.name} {lease.timeout} {REVOKED if lease.revoked else ''}".strip() if lease else ""
 
 
+def parse_numbers(words: Sequence[str]) -> tuple[int, ...]:
+    """Return the words that are integers of XML-RPC. An administrator can write anything into an attribute."""
+    return tuple(int(word) for word in words if re.fullmatch("-?[0-9]{1,10}", word) and abs(int(word)) < 2**31)
+
+
 def _parse_lease(words: Sequence[str]) -> Lease | None:
-    is_valid = len(words) > 1 and words[0].isalnum() and words[1].isdigit()
-    return Lease(words[0], int(words[1]), REVOKED in words) if is_valid else None
+    timeout = parse_numbers(words[1:2])
+    return Lease(words[0], timeout[0], REVOKED in words) if timeout and timeout[0] > 0 and words[0].isalnum() else None
 
 
 @dataclass(frozen=True)
@@ -79,13 +85,13 @@ class HostPool:
             {name: HostState(int(item.findtext("STATE", ""))) for name, item in hosts.items()},
             {name: words[0] for name, words in marks.items()},
             {name: [word for word in words[1:] if not word.isdigit()] for name, words in marks.items()},
-            {name: tuple(int(word) for word in words[1:] if word.isdigit()) for name, words in marks.items()},
+            {name: parse_numbers(words[1:]) for name, words in marks.items()},
             {name: lease for name, words in split(LEASE_ATTRIBUTE).items() if (lease := _parse_lease(words))},
-            {name: frozenset(int(word) for word in words if word.isdecimal()) for name, words in unfinished.items()},
+            {name: frozenset(parse_numbers(words)) for name, words in unfinished.items()},
             read(RESERVED_CPU),
             {name: saved.partition("=")[2] for name, saved in read(CLOSED_ATTRIBUTE).items() if saved},
             {name: int(released) for name, released in read(ABSENT_ATTRIBUTE).items() if released.isdecimal()},
-            {name: tuple(map(int, words)) for name, words in split(UNLOCKED_ATTRIBUTE).items()},
+            {name: lock for name, words in split(UNLOCKED_ATTRIBUTE).items() if len(lock := parse_numbers(words)) == 3},
         )
 
 
@@ -113,11 +119,9 @@ def end_absence(oned: Client, node: Node) -> None:
     oned.update_host(node.id, {ABSENT_ATTRIBUTE: ""})
 
 
-def close(oned: Client, node: Node, pool: HostPool) -> bool:
-    """Keep the scheduler off a node, unless the operator or the drill already does. Return whether that was new."""
-    if (reserved := pool.reserved[node.name]) != ALL_CPUS:
-        oned.update_host(node.id, {CLOSED_ATTRIBUTE: f"{RESERVED_CPU}={reserved}", RESERVED_CPU: ALL_CPUS})
-    return reserved != ALL_CPUS
+def close(oned: Client, node: Node, pool: HostPool) -> None:
+    """Keep the scheduler off a node."""
+    oned.update_host(node.id, {CLOSED_ATTRIBUTE: f"{RESERVED_CPU}={pool.reserved[node.name]}", RESERVED_CPU: ALL_CPUS})
 
 
 def reopen(oned: Client, node: Node, pool: HostPool) -> None:

@@ -1,7 +1,7 @@
 # Copyright: Nebula HA contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The cloud-wide pause of HA, which is stored in the zone's template."""
+"""The zone's template, and the cloud-wide pause of HA that is stored there."""
 
 from __future__ import annotations
 
@@ -18,16 +18,26 @@ from .env import env
 BOOT_COMMAND = "{ uname -n; cat /proc/sys/kernel/random/boot_id; cut -d' ' -f22 /proc/1/stat; } | sha256sum | cut -c-12"
 
 
+def read_zone(oned: Client, *attributes: str) -> list[str]:
+    """Return the values of some attributes of the zone."""
+    document = ElementTree.fromstring(oned.call("one.zone.info", ZONE, False))
+    return [document.findtext(f"TEMPLATE/{name}", "").strip() for name in attributes]
+
+
+def write_zone(oned: Client, attribute: str, *words: object) -> None:
+    """Set an attribute of the zone."""
+    oned.call("one.zone.update", ZONE, template_text({attribute: " ".join(map(str, words))}), MERGE)
+
+
 def read_pause(oned: Client) -> str:
     """Return the value of PAUSE_ATTRIBUTE, which is empty unless HA is paused."""
-    document = ElementTree.fromstring(oned.call("one.zone.info", ZONE, False))
-    return (document.findtext(f"TEMPLATE/{PAUSE_ATTRIBUTE}") or "").strip()
+    return read_zone(oned, PAUSE_ATTRIBUTE)[0]
 
 
 def set_pause(oned: Client, reason: str, boots: Mapping[str, str] | None = None, seconds: int = 0) -> None:
     """Pause HA, or resume it if there is no reason. `boots` are those of `read_boots`. TIMED ends after `seconds`."""
     words = [reason, f"{env().unix_time() + seconds:.0f}", *(f"{name}={boot}" for name, boot in (boots or {}).items())]
-    oned.call("one.zone.update", ZONE, template_text({PAUSE_ATTRIBUTE: " ".join(words) if reason else ""}), MERGE)
+    write_zone(oned, PAUSE_ATTRIBUTE, *(words if reason else ()))
 
 
 def is_timed(pause: str) -> bool:

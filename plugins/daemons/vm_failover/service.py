@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import json
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from contextlib import contextmanager
 from dataclasses import replace
 from functools import partial
 from itertools import groupby
@@ -16,6 +15,7 @@ from pathlib import Path
 from ...module_utils._api.client import CallError, CredentialsError
 from ...module_utils._placement.scheduler import Guest, Node
 from ..lib.journal import NOTICE, WARNING, log
+from ..lib.refusals import logging_refusal
 from . import hosts, pause, stalls, status
 from .account import Account
 from .act import locks
@@ -35,7 +35,7 @@ from .decide.head_start import HeadStarts
 from .decide.holds import ZONE
 from .decide.notes import plan_notes
 from .decide.operations import list_stalled
-from .decide.records import correct_allocations
+from .decide.records import STRAYS_ATTRIBUTE, StrayTracker, correct_allocations
 from .decide.rules import decide
 from .decide.state import BLOCKLISTED, OFF, Action, ClusterState, Decision, Step, locate_vms
 from .decide.stops import StopTracker
@@ -98,6 +98,7 @@ class HaManager:
         self._vms = VmSteps(self._oned, account, self._agents)
         self._fenced = FencedNodes(self._oned)
         self._stops = StopTracker()
+        self._strays = StrayTracker()
         self._head_starts = HeadStarts()
         self._orphans = OrphanFinder(self._config.witnesses, self._config.policy)
         self._networks.close()
@@ -107,7 +108,7 @@ class HaManager:
         self._suspects: list[Node] = []
         self._witnesses = Witnesses(self._config)
         self._space = SpaceCheck(self._config.ceph)
-        self._writers = WriterChecks(self._nodes.prepare_writer_check)
+        self._writers = WriterChecks(partial(self._nodes.prepare_writer_check, self._fenced))
         # Why OpenNebula rejected each VM's last start, as for its owner's quota.
         self._rejected: dict[int, str] = {}
         self._fingerprint: object = None
@@ -199,7 +200,8 @@ class HaManager:
         self._logged = {text: when for text, when in self._logged.items() if now - when < REPEAT_S}
         state = self._observer.read(seen)
         self._fenced.update(state, self._observer.pool.absent)
-        if self._reopen_nodes(state):
+        if opening := select_to_open(state, self._observer.pool.closed):
+            self._change_admission(opening, hosts.reopen, "takes new VMs again")
             # The VMs of a failed node may need that capacity now.
             state = self._observer.read(seen)
         self._announce(acts=not self._config.policy.reports and not state.paused)
@@ -225,7 +227,10 @@ class HaManager:
         state = self._nodes.describe(replace(state, stops=stops, leases=leases, refused=refused, migrated=migrated))
         if {self._config.name, *self._config.frontends} & set(faulty):
             state = replace(state, indispensable=leader.find_indispensable(self._config, self._oned))
-        state = self._confirm(state, seen)
+        if (strays := self._strays.update(state, seen.requested, env().now())) != state.strays:
+            with logging_refusal(f"Cannot set {STRAYS_ATTRIBUTE}", self._log_once):
+                pause.write_zone(self._oned, STRAYS_ATTRIBUTE, *sorted(strays))
+        state = self._confirm(replace(state, strays=strays), seen)
         found = self._writers.decide(state, self._decide)
         found += correct_allocations(state, self._config.policy, found)
         lease_errors = (
@@ -243,7 +248,8 @@ class HaManager:
             self._log_once(message)
         self._write_notes(found.steps, state)
         self._execute(found.steps, state)
-        self._close_nodes(state)
+        closing = select_to_close(state, self._config.policy, self._observer.pool.reserved)
+        self._change_admission(closing, hosts.close, "gets no new VMs until it works again")
 
     def _announce(self, acts: bool) -> None:
         if acts:
@@ -258,29 +264,11 @@ class HaManager:
         recent = {name: one.report for name, one in samples.items() if env().now() - one.received < SILENT_S}
         env().publish(path, json.dumps(locate_vms({**recent, **seen.reports}, marks), sort_keys=True), renew=True)
 
-    def _close_nodes(self, state: ClusterState) -> None:
-        for node in select_to_close(state, self._config.policy):
-            with self._logging_refusal(node):
-                if hosts.close(self._oned, node, self._observer.pool):
-                    log(f"{node.name} gets no new VMs until it works again", NOTICE)
-
-    def _reopen_nodes(self, state: ClusterState) -> bool:
-        """Return whether any node was due."""
-        nodes = select_to_open(state, self._observer.pool.closed)
+    def _change_admission(self, nodes: Sequence[Node], change: Callable[..., None], result: str) -> None:
         for node in nodes:
-            with self._logging_refusal(node):
-                hosts.reopen(self._oned, node, self._observer.pool)
-                log(f"{node.name} takes new VMs again", NOTICE)
-        return bool(nodes)
-
-    @contextmanager
-    def _logging_refusal(self, node: Node) -> Iterator[None]:
-        try:
-            yield
-        except CallError as error:
-            if not error.refused:
-                raise
-            self._log_once(f"{node.name}: {error.failure.detail}")
+            with logging_refusal(node.name, self._log_once):
+                change(self._oned, node, self._observer.pool)
+                log(f"{node.name} {result}", NOTICE)
 
     def _decide(self, state: ClusterState) -> Decision:
         return self._head_starts.apply(decide(state, self._config.policy), state, env().now())

@@ -14,14 +14,13 @@ from contextlib import suppress
 from dataclasses import replace
 from functools import partial
 from typing import Any
-from xml.etree import ElementTree
 
 from ....module_utils._api.client import CallError
 from ....module_utils._ceph import capacity
 from ....module_utils._ceph.releases import UPGRADE_ROOT
 from ....module_utils._gray.diagnosis import diagnose
 from ....module_utils._gray.model import Survey
-from ...lib.attributes import BACKUP_PROGRESS_ATTRIBUTE, PAUSE_ATTRIBUTE, ZONE
+from ...lib.attributes import BACKUP_PROGRESS_ATTRIBUTE, PAUSE_ATTRIBUTE
 from ..agent.protocol import Order, Report
 from ..ceph import Ceph, CephError
 from ..config import Config
@@ -30,6 +29,7 @@ from ..decide.advice import CephState, View, advise, list_candidates
 from ..env import env
 from ..observe import leader
 from ..observe.agents import Agents
+from ..pause import read_zone
 
 # The intervals while nothing is suspect, and while something is.
 IDLE_S, BUSY_S = 2.0, 1.0
@@ -159,11 +159,7 @@ class Adviser:
         pinged = env().spawn(partial(env().ping, {ip: ip for ip in config.virtual_ips}), wake=False)
         peers = env().spawn(partial(leader.read_peers, config, oned), wake=False)
         with suppress(CallError):
-            zone = ElementTree.fromstring(oned.call("one.zone.info", ZONE, False))
-            paused, backing_up = (
-                bool(zone.findtext(f"TEMPLATE/{name}", "").strip())
-                for name in (PAUSE_ATTRIBUTE, BACKUP_PROGRESS_ATTRIBUTE)
-            )
+            paused, backing_up = map(bool, read_zone(oned, PAUSE_ATTRIBUTE, BACKUP_PROGRESS_ATTRIBUTE))
             view, self._served[config.name] = replace(view, paused=paused, backing_up=backing_up), now
         self._served.update(dict.fromkeys(peers.result(), now))
         serving = frozenset(name for name, when in self._served.items() if now - when < SERVING_S)

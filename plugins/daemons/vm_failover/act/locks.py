@@ -13,8 +13,9 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from xml.etree import ElementTree
 
-from ....module_utils._api.client import CallError, Client
+from ....module_utils._api.client import Client
 from ....module_utils._placement.scheduler import Lock
+from ...lib.refusals import logging_refusal
 from ..env import env
 from ..hosts import UNLOCKED_ATTRIBUTE, HostPool
 
@@ -51,14 +52,10 @@ def _restore(oned: Client, host: int, guest: int, lock: Lock) -> None:
     Fall back to oneadmin if that user has been deleted or disabled.
     """
     for owner in dict.fromkeys((lock.owner, ONEADMIN)):
-        try:
-            with _client_of(oned, owner) as client:
-                # The last argument preserves a lock that was set in the meantime.
-                client.call("one.vm.lock", guest, lock.level, True)
+        with logging_refusal(f"Cannot lock VM {guest} again as the user {owner}"), _client_of(oned, owner) as client:
+            # The last argument preserves a lock that was set in the meantime.
+            client.call("one.vm.lock", guest, lock.level, True)
             break
-        except CallError as error:
-            if not error.refused:
-                raise
     oned.update_host(host, {UNLOCKED_ATTRIBUTE: ""})
 
 

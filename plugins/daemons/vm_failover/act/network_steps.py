@@ -12,6 +12,7 @@ from dataclasses import replace
 
 from ....module_utils._api.client import CallError, Client
 from ...lib.journal import NOTICE, WARNING, log
+from ...lib.refusals import logging_refusal
 from .. import hosts
 from ..decide.networks import NetworkJob, find_unfinished, last_record, plan_jobs
 from ..decide.state import Action, ClusterState, Policy, Step
@@ -65,7 +66,7 @@ class NetworkSteps:
             lists[name].add(vm)
         for name, numbers in lists.items():
             numbers.update(self._collect_audit(name))
-        state = replace(state, unfinished={name: frozenset(one) for name, one in self._store(state, lists).items()})
+        state = replace(state, unfinished=self._store(state, lists))
         self._listed |= {one for one in found if one[1] in state.unfinished[one[0]]}
         self._retried |= state.interrupted & {one.guest.id for one in steps if one.guest and one.action is Action.RETRY}
         self._errors = {key: why for key, why in self._errors.items() if key[1] in state.unfinished.get(key[0], ())}
@@ -78,18 +79,14 @@ class NetworkSteps:
             self._start_job(job)
         return [_describe(name, vm, error) for (name, vm), error in self._errors.items()]
 
-    def _store(self, state: ClusterState, lists: Mapping[str, set[int]]) -> dict[str, set[int]]:
+    def _store(self, state: ClusterState, lists: Mapping[str, set[int]]) -> dict[str, frozenset[int]]:
         """Write the lists that have changed, and return those that the zone has then. A rejection delays no step."""
-        stored = dict(lists)
+        stored = {node.name: state.unfinished.get(node.name, frozenset()) for node in state.nodes}
         for node in state.nodes:
-            if lists[node.name] != (before := set(state.unfinished.get(node.name, ()))):
-                try:
+            if lists[node.name] != stored[node.name]:
+                with logging_refusal(f"Cannot set {hosts.NETWORK_ATTRIBUTE} of {node.name}"):
                     hosts.list_unfinished(self._oned, node, lists[node.name])
-                except CallError as error:
-                    if not error.refused:
-                        raise
-                    log(f"Cannot set {hosts.NETWORK_ATTRIBUTE} of {node.name}: {error.failure.detail}", WARNING)
-                    stored[node.name] = before
+                    stored[node.name] = frozenset(lists[node.name])
         return stored
 
     def _start_job(self, job: NetworkJob) -> None:

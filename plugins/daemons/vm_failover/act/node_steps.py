@@ -23,13 +23,14 @@ from ..decide.desired import MIGRATE
 from ..decide.fencing import manual_fencing_hint
 from ..decide.state import BLOCKLISTED, BLOCKLISTING, OFF, ON, Action, ClusterState, Step
 from ..env import env
+from ..fenced_nodes import FencedNodes
 from ..guard import FENCED
 from ..hosts import EMPTY_POOL, HostPool
 from ..observe import writers
 from ..observe.addresses import AddressBook
 from ..observe.monitor import Monitor
 from .node_tasks import Kind, NodeTasks, Script
-from .power_fencing import power_off, power_on
+from .power_fencing import power_off, switch
 
 # Minimum intervals between forced probes of a host, and between attempts on a failing BMC.
 PROBE_INTERVAL_S = 20.0
@@ -156,7 +157,7 @@ class NodeSteps:
         """Return the nodes whose BMC is working on a power-off."""
         return frozenset(name for name in self._config.bmcs if Kind.POWER_OFF in self._tasks.kinds(name))
 
-    def prepare_writer_check(self, guest: Guest, state: ClusterState) -> Callable[[], str]:
+    def prepare_writer_check(self, fenced_nodes: FencedNodes, guest: Guest, state: ClusterState) -> Callable[[], str]:
         """Return a slow call that tells why a VM's disks in Ceph forbid its restart; empty if it may restart."""
         name = state.nodes_by_id[guest.node].name
         blocklisted = state.marks.get(name) == BLOCKLISTED
@@ -173,7 +174,8 @@ class NodeSteps:
         # If the VM had already ended, only the next record names the manager, and only a stale lock may remain.
         moves = (old for old, new in pairwise(guest.history) if (new.action, new.user) == (MIGRATE, state.account))
         ended = {old.node for old in moves if old.run_ended}
-        down = set(self._unresponsive) - {node.name for node in state.nodes if node.id in ended}
+        off = {one for one in fenced_nodes.current() if state.marks.get(one) != BLOCKLISTED}
+        down = set(self._unresponsive) - off - {node.name for node in state.nodes if node.id in ended}
         alive = self.book.seen_on(self.book.hosts - down) - set(self._config.virtual_ips)
 
         def check() -> str:
@@ -249,7 +251,7 @@ class NodeSteps:
         # A new leader would not repeat the command, so it outlasts the term. A node that boots runs no VM.
         self._cancelled.discard(node.name)
         bmc = env().bmc(self._config.bmcs[node.name], lambda: node.name not in self._cancelled)
-        if failure := (yield partial(power_on, bmc)):
+        if failure := (yield partial(switch, bmc, "on")):
             log(f"{node.name} could not be powered on: {failure}", WARNING)
 
     def _power_off(self, node: Node) -> Script:

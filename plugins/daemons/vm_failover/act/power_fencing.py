@@ -10,19 +10,15 @@ from ....module_utils._fencing.bmc import Bmc, BmcError
 
 def power_off(bmc: Bmc) -> str:
     """Power a node off. Only the status read afterwards counts as proof, whatever the command reported."""
-    failure = _attempt(bmc, "off")
+    failure = switch(bmc, "off")
     try:
         return (failure or "the power is still on") if bmc.is_on() else ""
     except BmcError as error:
         return failure or str(error)
 
 
-def power_on(bmc: Bmc) -> str:
-    """Power a node on."""
-    return _attempt(bmc, "on")
-
-
-def _attempt(bmc: Bmc, action: str) -> str:
+def switch(bmc: Bmc, action: str) -> str:
+    """Send the command `on` or `off`."""
     try:
         bmc.run(action)
     except BmcError as error:

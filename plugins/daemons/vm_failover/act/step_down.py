@@ -10,7 +10,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
-from ....module_utils._api.client import CallError
+from ....module_utils._api.client import CallError, Client
 from ....module_utils._api.model import ServerState
 from ....module_utils._raft.stop_policy import LeaderStops, Stop
 from ..agent.protocol import CEPH, Report
@@ -54,18 +54,17 @@ class StepDown:
         own = self._agents.query(config.name) if leads and config.name in config.addresses else None
         # An OSD does not answer a blocklisted host, so the agent's success saves the process that reads the blocklist.
         self._reaches_ceph = own is not None and own.storage.get(CEPH, 0.0) > 0
-        lost = self._has_lost_ceph(own)
+        lost, oned = self._has_lost_ceph(own), env().client(config.endpoint, self._get_session(), CALL_TIMEOUT_S)
         # Without Ceph, reading the blocklist would only time out.
         is_suspect = leads and config.own_ceph and not self._reaches_ceph and not lost
-        self._count = self._count + 1 if is_suspect and self._is_due() else 0
+        self._count = self._count + 1 if is_suspect and self._is_due(oned) else 0
         self._stops.observe(leads and not lost and not self._count, env().now())
         if lost:
-            self._step_down("this leader's host alone has lost Ceph")
+            self._step_down(oned, "this leader's host alone has lost Ceph")
         elif self._count >= POLLS:
-            self._step_down("this leader's host is blocklisted in Ceph")
+            self._step_down(oned, "this leader's host is blocklisted in Ceph")
 
-    def _step_down(self, reason: str) -> None:
-        oned = env().client(self._config.endpoint, self._get_session(), CALL_TIMEOUT_S)
+    def _step_down(self, oned: Client, reason: str) -> None:
         try:
             paused, needed = bool(read_pause(oned)), bool(leader.find_indispensable(self._config, oned))
         except CallError:
@@ -78,7 +77,7 @@ class StepDown:
             return False
         return has_lost(self._config.name, CEPH, self._agents.query_all(self._config.addresses), LOST_S)
 
-    def _is_due(self) -> bool:
+    def _is_due(self, oned: Client) -> bool:
         """Return whether this host is blocklisted, and a follower's is not."""
 
         def addresses(name: str) -> set[str]:
@@ -90,8 +89,6 @@ class StepDown:
             return False
         if not blocklist.covering(addresses(LOCAL)):
             return False
-        peers = leader.read_peers(
-            self._config, env().client(self._config.endpoint, self._get_session(), CALL_TIMEOUT_S)
-        )
+        peers = leader.read_peers(self._config, oned)
         followers = (name for name, status in peers.items() if status.state is ServerState.FOLLOWER)
         return any(not blocklist.covering(addresses(name)) for name in followers)

@@ -14,6 +14,7 @@ from ....module_utils._placement.scheduler import ACTIVE, RUNNING, Guest, parse_
 from ....module_utils._placement.vm_pool import BACKING_UP
 from ...lib import ssh
 from ...lib.journal import ERROR, WARNING, log
+from ...lib.refusals import logging_refusal
 from ..account import Account
 from ..decide.desired import DESIRED_ATTRIBUTE, GRACEFUL_STOPS, SHUTDOWN_POWEROFF, read_error
 from ..decide.retries import RETRIES_ATTRIBUTE
@@ -98,13 +99,10 @@ class VmSteps:
         """Write a VM's DESIRED_ATTRIBUTE. A lock stays, because one that rejects this also rejects users' commands."""
         if env().now() < self._next_note.get(guest.id, float("-inf")):
             return
-        try:
+        with logging_refusal(f"Cannot set {DESIRED_ATTRIBUTE} of {guest}") as refused:
             self._oned.call("one.vm.update", guest.id, template_text({DESIRED_ATTRIBUTE: value}), MERGE)
-        except CallError as error:
-            if not error.refused:
-                raise
+        if refused:
             self._next_note[guest.id] = env().now() + REPEAT_S
-            log(f"Cannot set {DESIRED_ATTRIBUTE} of {guest}: {error.failure.detail}", WARNING)
 
     def _back_off(self, guest: Guest, now: float) -> float:
         """Record a live migration, and return the wait for the next. A prompt repetition shows that the last failed."""

@@ -5,19 +5,19 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection
+from collections.abc import Collection, Mapping
 
+from ....module_utils._placement.reservations import ALL_CPUS
 from ....module_utils._placement.scheduler import Node
 from .faults import accepts_vms, describe_fault
 from .state import ClusterState, Policy
 
 
-def select_to_close(state: ClusterState, policy: Policy) -> list[Node]:
-    """Return the nodes that must get no new VM."""
-    if policy.reports or state.paused:
-        return []
+def select_to_close(state: ClusterState, policy: Policy, reserved: Mapping[str, str]) -> list[Node]:
+    """Return the nodes that must get no new VM, unless their RESERVED_CPU already prevents that."""
+    nodes = (node for node in state.nodes if reserved[node.name] != ALL_CPUS and not (policy.reports or state.paused))
     stopping = {name for name, report in state.reports.items() if report.shutting_down}
-    return [node for node in state.nodes if state.is_down(node) or node.name in stopping or describe_fault(node, state)]
+    return [node for node in nodes if state.is_down(node) or node.name in stopping or describe_fault(node, state)]
 
 
 def select_to_open(state: ClusterState, closed: Collection[str]) -> list[Node]:

@@ -161,7 +161,7 @@ def find_copy(guest: Guest, state: ClusterState) -> str:
         return f"has a copy that runs on {others[0]}"
     if (peer := _find_migration_peer(guest, state)) and peer.name in state.unaccounted:
         return f"may be running on {peer.name}, the other node of a failed migration"
-    return ""
+    return f"may be running on {', '.join(state.unaccounted) or 'another node'}" if guest.id in state.strays else ""
 
 
 def _find_migration_peer(guest: Guest, state: ClusterState) -> Node | None:

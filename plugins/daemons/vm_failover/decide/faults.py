@@ -104,5 +104,5 @@ def accepts_vms(node: Node, state: ClusterState, uptime: float = 0.0) -> bool:
         return False
     if report is None:
         last = state.last_reports.get(node.name)
-        return not (last and last.shutting_down)
+        return node.name not in state.closed and not (last and last.shutting_down)
     return not report.shutting_down and not report.disk_failed and report.storage.get(SHARE, uptime) >= uptime

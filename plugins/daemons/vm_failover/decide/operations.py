@@ -213,7 +213,7 @@ def _is_ready(step: Step, guest: Guest, state: ClusterState) -> bool:
         report = state.reports[site.name]
         closed = report.shutting_down or report.disk_failed or state.is_revoked(site)
         starts = kind is Kind.START_FAILED and not state.runs_at_home(guest)
-        barred = site.name in state.disabled or state.lacks_space(guest) is not False
+        barred = site.name in state.disabled or state.waits_for_space(guest)
         if closed or storage_uptime(guest, site, state) < 0 or (starts and barred):
             return False
     copies = set(state.running.get(guest.id, ())) - {site.name}

@@ -14,15 +14,18 @@ The poweroff goes to a node that lacks the VM, and oned moves a VM that is off w
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 
 from ....module_utils._placement.lcm_states import Kind
 from ....module_utils._placement.scheduler import ACTIVE, POWEROFF, SUSPENDED, UNKNOWN, Guest, Node
+from . import desired
 from .desired import MIGRATE, MONITOR, MOVE_FAILED, NO_ACTION, SHUTDOWN_POWEROFF, is_resumed, is_up
 from .networks import BOOT_FAILED, BOOTING
 from .operations import SHUTDOWN, SHUTDOWN_UNDEPLOY, find_remedy, is_held
-from .state import ON, Action, ClusterState, Decision, Policy, Step, notify, perform
+from .state import BLOCKLISTED, Action, ClusterState, Decision, Policy, Step, notify, perform
 
+# The zone attribute with the IDs of ClusterState.strays, for the next leader.
+STRAYS_ATTRIBUTE = "NEBULA_HA_STRAYS"
 COMMAND = "sudo -u oneadmin nebula-vm-failover correct"
 RECOUNT_OFFLINE = "Pause HA, stop oned on all front-ends, and run `onedb fsck` as docs/tenants.md describes."
 # How long a busy oned may take between the writes of one operation.
@@ -66,6 +69,40 @@ def list_misrecorded(state: ClusterState) -> list[Guest]:
     return [guest for guest in (*state.guests, *state.detached) if is_misrecorded(guest, state)]
 
 
+def _has_vanished(guest: Guest, state: ClusterState) -> bool:
+    """Return whether a VM that is listed as running is gone from its node, which has not seen it end."""
+    report = state.reports.get(state.node_of(guest).name)
+    if report is None or not report.lacks(guest.id) or guest.id in report.failed or guest.id in report.stopped:
+        return False
+    return desired.stays_up(guest) and guest.id not in state.unverified and not desired.waits_for_node(guest, state)
+
+
+class StrayTracker:
+    """A VM that has vanished or runs elsewhere is a stray until it runs at home, or every node has been asked again."""
+
+    def __init__(self) -> None:
+        # When each VM was first missed, or last seen on another node.
+        self._since: dict[int, float] = {}
+
+    def update(self, state: ClusterState, requested: Mapping[str, float], now: float) -> frozenset[int]:
+        """Return the strays, given those that the zone records, and the times at which the reports were requested."""
+        missed = {guest.id for guest in state.guests if _has_vanished(guest, state)}
+        known = {*state.strays, *self._since, *missed}
+        known -= {guest.id for guest in state.guests if guest.id in known and desired.is_confirmed(guest, state)}
+        since = {vm: self._since.get(vm, now) for vm in known}
+        for guest in list_misrecorded(state):
+            others = (node for node in state.find_copies(guest) if node.id != guest.node or not guest.occupies)
+            # An earlier report may only lag behind a migration.
+            if guest.id in known or any(now - requested[one.name] < state.unchanged[guest.id] for one in others):
+                since[guest.id] = now
+        asked = min(requested.values()) if requested and not state.unaccounted else float("-inf")
+        strays = {vm for vm, when in since.items() if asked < when}
+        if BLOCKLISTED in state.marks.values():
+            strays |= since.keys() & {guest.id for guest in state.guests if state.has_disks_outside_ceph(guest)}
+        self._since = {vm: when for vm, when in since.items() if vm in strays or vm in missed}
+        return frozenset(strays)
+
+
 def is_stale(guest: Guest, node: Node, state: ClusterState) -> bool:
     """Return whether a VM has failed over from a node whose fencing has not ended, so that a copy there is outdated."""
     stays = [index for index, record in enumerate(guest.history) if record.node == node.id]
@@ -94,7 +131,7 @@ def find_manual_remedy(guest: Guest, state: ClusterState) -> str:
     if guest.vm_state == DONE or guest.lcm.name.startswith("CLEANUP"):
         return f"The VM was deleted. Run on {copy.name}: virsh destroy one-{guest.id}"
     at_home = guest.occupies and guest.node == copy.id
-    if guest.occupies and not at_home and not _is_accounted_for(own := state.node_of(guest), state):
+    if guest.occupies and not at_home and (own := state.node_of(guest)).name in state.unaccounted:
         if own.name in state.unresponsive:
             return f"Bring {own.name} back, or fence it (nebula-vm-failover is-off)."
         return f"Start nebula-vm-agent on {own.name}. If that is another name of {copy.name}, see node_duplicate."
@@ -115,12 +152,6 @@ def find_manual_remedy(guest: Guest, state: ClusterState) -> str:
 
 def _is_stuck(guest: Guest, state: ClusterState) -> bool:
     return guest.has_failed or (guest.vm_state == ACTIVE and guest.id in state.orphaned)
-
-
-def _is_accounted_for(node: Node, state: ClusterState) -> bool:
-    """Return whether a node reports its VMs, or has none that could run."""
-    absent = state.marks.get(node.name) == ON and node.name in state.unresponsive and node.name not in state.back
-    return node.name in state.reports or state.is_fenced(node) or absent
 
 
 def _choose_action(guest: Guest, copy: Node, state: ClusterState) -> Action | None:

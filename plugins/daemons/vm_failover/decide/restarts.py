@@ -49,7 +49,7 @@ def record_stop(guest: Guest, node: Node, state: ClusterState, policy: Policy) -
 
 def retry_restart(guest: Guest, node: Node, state: ClusterState) -> Decision:
     """Repeat a start or move of the manager that has failed."""
-    if state.lacks_space(guest) is not False:
+    if state.waits_for_space(guest):
         return report_down(guest, NO_SPACE if state.ceph_full else RESTARTING)
     if min(state.clock - guest.since, storage_uptime(guest, node, state)) < START_TIMEOUT_S:
         step = Step(Action.RETRY, node, guest, message=f"{guest} failed to start: retrying")
@@ -88,5 +88,5 @@ def start(vms: Sequence[Vm], state: ClusterState) -> Iterator[Decision]:
             pending > guest.priority and uptime < COLD_START_S
         ):
             yield report_down(guest, "waits for VMs of a higher priority")
-        else:
+        elif not state.waits_for_space(guest):
             yield perform(Step(Action.RESUME, node, guest, message=f"Restarting {guest} on {node.name}"))

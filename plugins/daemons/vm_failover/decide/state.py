@@ -158,6 +158,8 @@ class ClusterState:
     disabled: frozenset[str] = frozenset()
     # Disabled nodes that are offline, as when a leader fails during FORCE_PROBE.
     offline: frozenset[str] = frozenset()
+    # Nodes of the inventory that the manager has closed to new VMs.
+    closed: frozenset[str] = frozenset()
     # The fencing state of each marked node.
     marks: Mapping[str, str] = field(default_factory=dict)
     waiting: Mapping[str, tuple[int, ...]] = field(default_factory=dict)
@@ -167,8 +169,6 @@ class ClusterState:
     unresponsive: Mapping[str, float] = field(default_factory=dict)
     # Nodes that have responded since they were marked ON.
     back: frozenset[str] = frozenset()
-    # VMs that have been UNKNOWN for a minute.
-    hung: frozenset[int] = frozenset()
     # VMs whose move OpenNebula keeps rejecting, with the error.
     refused: Mapping[int, str] = field(default_factory=dict)
     # Unresponsive nodes that do not respond to another front-end either.
@@ -182,8 +182,9 @@ class ClusterState:
     ceph: bool = False
     # Whether the shared storage is a CephFS of the same cluster, which blocklisting therefore protects too.
     cephfs: bool = False
-    # Whether one of the cloud's pools in Ceph is known to accept no writes. None until Ceph has answered.
-    ceph_full: bool | None = False
+    # Whether one of the cloud's pools in Ceph is known to accept no writes, and whether Ceph has yet to tell.
+    ceph_full: bool = False
+    awaits_ceph: bool = False
     # Unix time.
     clock: float = 0.0
     # Why VMs must not restart although they are down, by VM ID: another client may write to their disks.
@@ -221,6 +222,8 @@ class ClusterState:
     inherited: frozenset[int] = frozenset()
     # The VMs whose firewall rules and VLAN tags are still to be applied or removed, by node.
     unfinished: Mapping[str, frozenset[int]] = field(default_factory=dict)
+    # VMs that have parted from their record, and that some node has not reported on since. None of them is started.
+    strays: frozenset[int] = frozenset()
     # The VMs that occupy no node, such as undeployed ones, but that a node runs or counts.
     detached: Sequence[Guest] = ()
 
@@ -249,9 +252,10 @@ class ClusterState:
 
     @cached_property
     def unaccounted(self) -> Sequence[str]:
-        """The nodes that may run any VM: no agent reports for them, and they have not been fenced."""
-        fenced = {name for name, mark in self.marks.items() if mark != BLOCKLISTING}
-        return [node.name for node in self.nodes if node.name not in self.reports and node.name not in fenced]
+        """The nodes that may run any VM: no agent reports for them, and they are not down since a fencing."""
+        absent = {name for name in self.unresponsive.keys() - self.back if self.marks.get(name) == ON}
+        silent = (node for node in self.nodes if node.name not in self.reports)
+        return [node.name for node in silent if node.name not in absent and not self.is_fenced(node)]
 
     def node_of(self, guest: Guest) -> Node:
         """Return the node that OpenNebula records for a VM."""
@@ -290,9 +294,9 @@ class ClusterState:
         """Return whether a VM may have disks that it loses when its node is blocklisted."""
         return bool(guest.images) or (self.cephfs and guest.has_other_disks and guest.datastore in self.shared)
 
-    def lacks_space(self, guest: Guest) -> bool | None:
-        """Return whether a VM cannot start on any node, because Ceph is full; None until that is known."""
-        return (self.cephfs or bool(guest.images)) and self.ceph_full
+    def waits_for_space(self, guest: Guest) -> bool:
+        """Return whether a VM needs Ceph to start, and that is full or has yet to tell."""
+        return (self.cephfs or bool(guest.images)) and (self.ceph_full or self.awaits_ceph)
 
     def is_revoked(self, node: Node) -> bool:
         """Return whether a node's watchdog lease is revoked."""

@@ -18,6 +18,8 @@ from .state import ClusterState, Policy
 
 # Seconds to wait before a start, by the number of starts that failed before it.
 BACKOFF_S = (0, 10, 30, 60)
+# A VM that stays UNKNOWN for this long on a working node is paused.
+HUNG_S = 60.0
 # The number of nodes on which a VM that keeps failing is tried.
 MAX_NODES = 2
 # A VM waits while Ceph is full. Further starts would use up its attempts, and it would then stay down.
@@ -45,7 +47,7 @@ class VmState(Enum):
     BLOCKED        = "Another client may write to its disks",         "waits",              "READY"
     NO_STORAGE     = "Its node lacks the storage",                    "recovers",           "READY"
     RELOCATING     = "Its node is faulty, or it keeps failing there", "moves",              "RESTARTING"
-    READY          = "Nothing but higher priorities can delay it",    "starts",             "RESTARTING"
+    READY          = "Only priorities or Ceph's answer can delay it", "starts",             "RESTARTING"
     # It is in an operation, or in one of OpenNebula's failure states.
     RESTARTING     = "The manager is stopping, moving or booting it", "recovers",           "RUNNING RESTART_FAILED due"
     RESTART_FAILED = "The manager's move or boot has failed",         "recovers",           "RESTARTING MOVING"
@@ -94,7 +96,8 @@ def classify(guest: Guest, state: ClusterState, policy: Policy) -> Vm:
 def _classify_up(guest: Guest, node: Node, wanted: bool, state: ClusterState, policy: Policy) -> tuple[VmState, str]:
     """Classify a VM that OpenNebula lists as RUNNING or UNKNOWN on a working node."""
     report = state.reports.get(node.name)
-    if guest.id in state.hung and guest.state == UNKNOWN and (report is None or guest.id in report.running):
+    hangs = guest.state == UNKNOWN and state.unchanged.get(guest.id, 0.0) >= HUNG_S
+    if hangs and (report is None or guest.id in report.running):
         return VmState.PAUSED, ""
     if report is None or not report.lacks(guest.id) or guest.id in state.unverified:
         return VmState.RUNNING, ""
@@ -102,8 +105,6 @@ def _classify_up(guest: Guest, node: Node, wanted: bool, state: ClusterState, po
         return VmState.SHUT_DOWN, ""
     if blocker := _find_restart_blocker(guest, node, state, policy):
         return VmState.WAITING, blocker
-    if state.unaccounted and guest.id not in report.failed and not desired.waits_for_node(guest, state):
-        return VmState.WAITING, f"is missing on {node.name}, and may be running on {', '.join(state.unaccounted)}"
     return VmState.CRASHED, RESTARTING
 
 
@@ -125,7 +126,7 @@ def _classify_off(guest: Guest, node: Node, wanted: bool, state: ClusterState, p
     gave_up = f"failed {len(failures)} times in a row. Fix the cause (onevm show {guest.id}) and resume it"
     if len(exhausted) >= MAX_NODES or len(failures) >= MAX_NODES * policy.restarts:
         return VmState.WAITING, gave_up
-    if state.lacks_space(guest):
+    if state.ceph_full and state.waits_for_space(guest):
         return VmState.WAITING, NO_SPACE
     if node.id in exhausted:
         return VmState.RELOCATING, gave_up

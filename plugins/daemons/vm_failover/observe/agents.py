@@ -65,17 +65,14 @@ class Agents:
             # A login script may print before the key.
             key = done.stdout.split()[-1].encode()
             try:
-                if key != self._key(node):
+                if key != self.read_key(node):
                     env().make_directory(self._config.agent_keys, mode=0o700, exist_ok=True)
                     env().write_durably(self._config.agent_keys / node, key)
             except OSError as error:
                 log(f"Cannot store the key of the agent on {node}: {error}", WARNING)
 
-    def has_key(self, node: str) -> bool:
-        """Return whether a key of the agent is stored."""
-        return bool(self._key(node))
-
-    def _key(self, node: str) -> bytes:
+    def read_key(self, node: str) -> bytes:
+        """Return the stored key of an agent; empty if there is none."""
         with suppress(OSError):
             return env().read_bytes(self._config.agent_keys / node)
         return b""
@@ -90,7 +87,7 @@ class Agents:
 
     def open_channel(self, node: str, connection: socket.socket) -> Channel:
         """Wait for an agent's greeting."""
-        return env().open_channel(connection, self._key(node))
+        return env().open_channel(connection, self.read_key(node))
 
     def query(self, node: str, order: Order | None = None) -> Report | None:
         """Request a new report. Return None if the agent does not give one."""

@@ -155,7 +155,7 @@ class Monitor:
         while True:
             # A follower gets the key in advance.
             while not self._active.wait(KEY_RETRY_S):
-                if not self._agents.has_key(name):
+                if not self._agents.read_key(name):
                     self._agents.fetch_key(name)
             self.converse(name, order)
             env().sleep(INTERVAL_S)

@@ -11,15 +11,16 @@ from pathlib import Path
 from ....module_utils._api.client import ALL_OWNERS, Client
 from ....module_utils._api.model import HostState
 from ....module_utils._placement.scheduler import ACTIVE, UNKNOWN, Guest, VmGroup, needs_monitoring, parse_groups
+from ...lib.attributes import PAUSE_ATTRIBUTE
 from ..account import Account
 from ..agent.protocol import Report
 from ..config import Config
 from ..decide.desired import DESIRED_ATTRIBUTE, MONITOR, is_resumed, is_up, should_run
-from ..decide.records import is_misrecorded
+from ..decide.records import STRAYS_ATTRIBUTE, is_misrecorded
 from ..decide.state import ClusterState
 from ..env import env
-from ..hosts import EMPTY_POOL, HostPool
-from ..pause import read_pause
+from ..hosts import EMPTY_POOL, HostPool, parse_numbers
+from ..pause import read_zone
 from .datastores import select_shared
 from .monitor import Observation
 from .vms import ALL, Entry, VmCache
@@ -27,8 +28,6 @@ from .vms import ALL, Entry, VmCache
 # The interval between readings of all VMs. It grows with the cloud, so that they take at most 1 % of the time.
 FULL_POLL_S = 60.0
 FULL_POLL_FACTOR = 100
-# A VM that stays UNKNOWN for this long on a working node is paused.
-HUNG_S = 60.0
 # An operation that a new leader finds in progress is given this long to finish by itself.
 INTERRUPTED_S = 15.0
 
@@ -51,7 +50,7 @@ class Observer:
         # When the latest report of each node was requested.
         self._requested: dict[str, float] = {}
         self.pool = EMPTY_POOL
-        self.pause = ""
+        self.pause = self._strays = ""
 
     def watch(self, vm: int) -> None:
         """Have a VM read again next time, after a command."""
@@ -59,7 +58,7 @@ class Observer:
 
     def read(self, seen: Observation) -> ClusterState:
         """Return the current state, without what only the manager knows."""
-        pause, began = read_pause(self._oned), env().now()
+        (pause, self._strays), began = read_zone(self._oned, PAUSE_ATTRIBUTE, STRAYS_ATTRIBUTE), env().now()
         full = began >= self._next_full_poll or pause != self.pause
         if full:
             self._read_everything()
@@ -83,14 +82,14 @@ class Observer:
             for vm, entry in self._vms.entries.items()
             if is_resumed(entry.guest)
             or entry.guest.user_template.get(DESIRED_ATTRIBUTE)
-            or self._has_strayed(entry.guest, seen)
+            or self._has_crashed_elsewhere(entry.guest, seen)
         )
         state = self._build(seen)
         self._watched = self._find_unsettled(state)
         self._previous = self._build(seen) if self._vms.complete(self._watched) else state
         return self._previous
 
-    def _has_strayed(self, guest: Guest, seen: Observation) -> bool:
+    def _has_crashed_elsewhere(self, guest: Guest, seen: Observation) -> bool:
         """Return whether OpenNebula has found a VM off that has crashed on another node."""
         others = (seen.reports.get(node.name) for node in self.pool.nodes if node.id != guest.node)
         known = (guest.id in report.failed for report in others if report)
@@ -150,11 +149,12 @@ class Observer:
             detached=[entry.guest for entry in self._vms.detached.values()],
             disabled=frozenset(name for name, state in pool.states.items() if state.disabled),
             offline=frozenset(name for name, state in pool.states.items() if state is HostState.OFFLINE),
+            closed=frozenset(pool.closed.keys() & self._config.addresses),
+            strays=frozenset(parse_numbers(self._strays.split())),
             marks=pool.marks,
             waiting=pool.waiting,
             shared=self._shared,
             unresponsive=seen.unresponsive,
-            hung=frozenset(vm for vm, one in entries.items() if one.guest.state == UNKNOWN and unchanged[vm] >= HUNG_S),
             frozen=seen.hung,
             isolated=seen.isolated,
             bmcs=frozenset(self._config.bmcs),

@@ -10,7 +10,7 @@ from dataclasses import replace
 
 from ....module_utils._placement.scheduler import POWEROFF
 from ..ceph import Ceph
-from ..decide.desired import should_run
+from ..decide.desired import SHUTDOWN_POWEROFF, should_run
 from ..decide.state import ClusterState
 from ..env import env
 
@@ -29,12 +29,13 @@ class SpaceCheck:
     def update(self, state: ClusterState) -> ClusterState:
         """Return the state with Ceph's latest answer."""
         # OpenNebula returns a VM to POWEROFF if it fails to resume.
-        waiting = (one.has_failed or (one.vm_state == POWEROFF and should_run(one, state)) for one in state.guests)
-        if self._ceph is None or not any(waiting):
+        off = (one for one in state.guests if one.vm_state == POWEROFF or one.state == SHUTDOWN_POWEROFF)
+        waits = any(one.has_failed for one in state.guests) or any(should_run(one, state) for one in off)
+        if self._ceph is None or not waits:
             self._call, self._is_full = None, None
             return state
         if self._call is None and (self._is_full is None or env().now() - self._asked >= RECHECK_S):
             self._call, self._asked = env().spawn(self._ceph.is_full), env().now()
         elif self._call is not None and self._call.done():
             self._is_full, self._call = self._call.result(), None
-        return replace(state, ceph_full=self._is_full)
+        return replace(state, ceph_full=bool(self._is_full), awaits_ceph=self._is_full is None)

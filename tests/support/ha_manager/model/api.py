@@ -28,17 +28,19 @@ def tags(**values):
 class Api:
     def __init__(self, cloud):
         self.cloud, self.user, self.has_account = cloud, one.ONEADMIN, False
-        self.sessions = {"oneadmin:secret": float("inf")}
+        self.sessions, self.zone = {"oneadmin:secret": float("inf")}, {}
 
     def call(self, session, method, arguments):
         self.user = USERS[session.partition(":")[0]]
         return getattr(self, method[3:].replace(".", "_"))(*arguments)
 
     def _zone_info(self, *_arguments):
-        return tags(ZONE=tags(TEMPLATE=tags(NEBULA_HA_PAUSED=self.cloud.pause)))
+        return tags(ZONE=tags(TEMPLATE=tags(NEBULA_HA_PAUSED=self.cloud.pause, **self.zone)))
 
     def _zone_update(self, _zone, template, _merge):
-        self.cloud.set_pause(attributes(template)["NEBULA_HA_PAUSED"])
+        self.zone |= attributes(template)
+        if "NEBULA_HA_PAUSED" in self.zone:
+            self.cloud.set_pause(self.zone.pop("NEBULA_HA_PAUSED"))
 
     def _clusterpool_info(self):
         return "<CLUSTER_POOL/>"

@@ -153,6 +153,15 @@ def test_stale_rbd_lock_of_a_running_host_does_not_block_a_vm_restart(start):
     assert site.cloud.blocklist == NODE1
 
 
+@pytest.mark.parametrize(("setup", "restarts"), [(("ceph", "bmc"), True), (("ceph",), False)])
+def test_stale_rbd_lock_of_another_node_blocks_a_restart_unless_that_node_is_off(start, setup, restarts):
+    site = start(*setup, virtual_ips=("198.51.100.3",) * (not restarts))
+    site.inject("virsh", host=2)
+    site.inject("power", host=2)
+    site.until(lambda: site.locate() or "unexplained writer" in site.waits)
+    assert bool(site.locate()) is restarts
+
+
 def test_readers_of_a_shared_cd_rom_do_not_block_a_vm_restart(start):
     site = start("ceph")
     # The model has vm2's QEMU on this image.

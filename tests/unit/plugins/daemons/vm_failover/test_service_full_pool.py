@@ -53,6 +53,15 @@ def test_crashed_vm_waits_for_space_and_then_starts(site):
     site.until(site.locate, 40)
 
 
+def test_resume_waits_for_cephs_first_answer(site):
+    queries = site.watch(Ceph, "is_full", hangs=True)
+    site.inject("crash")
+    site.run(14)
+    assert (site.vm.state, site.vm.boots) == (OFF, 0)
+    queries.hangs = False
+    site.until(site.locate, 10)
+
+
 @pytest.mark.parametrize("pool", ["archive", None])
 def test_other_pool_or_a_failed_query_delays_no_restart(site, pool):
     queries = name_pool(site, pool)

@@ -42,10 +42,21 @@ def test_node_is_closed_during_its_fault_and_opened_by_any_leader_in_any_mode(st
     site.until(lambda: read_reservation(site.node) == {"RESERVED_CPU": "-300%", "NEBULA_HA_CLOSED": ""})
 
 
-def test_new_leader_does_not_wait_long_for_a_silent_agent(site):
+def test_closed_node_stays_closed_while_its_agent_is_silent_and_delays_no_restart(site):
     site.inject("agent")
     site.node.template |= CLOSED
+    site.inject("crash", vm=2)
     site.restart()
+    site.until(lambda: site.commands, 10)
+    site.run(10)
+    assert site.node.closed
+    site.repair()
+    site.until(lambda: not site.node.closed, 10)
+
+
+def test_closed_host_outside_the_inventory_is_opened_without_an_agent(site):
+    site.node.template |= CLOSED
+    site.restart(addresses={name: address for name, address in site.config.addresses.items() if name != "node1"})
     site.until(lambda: not site.node.closed, 10)
 
 

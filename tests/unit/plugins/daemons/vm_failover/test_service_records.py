@@ -7,9 +7,11 @@ import sqlite3
 from dataclasses import replace
 
 import pytest
-from ansible_collections.nebula.ha.plugins.daemons.vm_failover import commands
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover import commands, status
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.act import bookkeeping
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.decide.records import STRAYS_ATTRIBUTE
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.env import env
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.hosts import LEASE_ATTRIBUTE, UNLOCKED_ATTRIBUTE
 
 from tests.support.ha_manager.model.cloud import DONE, MANAGER, MONITORED, OFF, ONEADMIN
 from tests.support.ha_manager.states import NODES, record, vm
@@ -34,6 +36,67 @@ def test_record_follows_a_vm_that_was_migrated_with_virsh(site):
     site.inject("virsh", host=2)
     site.until(lambda: site.locate() == "node2", 20)
     assert site.commands == CORRECTED
+
+
+@pytest.mark.parametrize("new_leader", [False, True])
+@pytest.mark.parametrize("phase", ["unseen", "seen", "claimed"])
+def test_stray_vm_is_not_started_while_its_node_is_silent(site, phase, new_leader):
+    site.inject("pause" if phase == "seen" else "nothing")
+    site.inject("virsh", host=2)
+    site.until(
+        {"unseen": lambda: True, "seen": lambda: "has a copy" in site.log, "claimed": lambda: site.commands}[phase]
+    )
+    site.inject("agent", host=2)
+    site.cloud.set_pause("")
+    site.run(2)
+    if phase != "claimed":
+        site.inject("power")
+    if new_leader:
+        site.restart()
+    site.run(40)
+    assert "may be running on node2" in site.down[1]
+    site.repair()
+    site.until(lambda: site.locate() == "node2" and not site.api.zone[STRAYS_ATTRIBUTE])
+
+
+def test_stray_vm_restarts_once_its_silent_node_is_fenced(site):
+    site.inject("virsh", host=2)
+    site.until(lambda: site.commands)
+    site.inject("link", host=2)
+    site.until(lambda: site.locate() == "node1", 30)
+
+
+def test_stray_vm_with_disks_outside_ceph_waits_for_a_blocklisted_node(start):
+    site = start("ceph")
+    site.edits["<TM_MAD>ceph</TM_MAD>"] = ""
+    site.restart()
+    site.inject("virsh", host=2)
+    site.inject("link", host=2)
+    site.until(lambda: site.cloud.hosts[2].blocklisted)
+    site.run(20)
+    assert (site.commands, "may be running" in site.down[1]) == ([], True)
+
+
+@pytest.mark.parametrize("before", ["nothing", "migrate", "crash"])
+def test_silent_agent_delays_no_other_failover(site, before):
+    site.inject(before, host=2)
+    site.run(20)
+    failed = site.cloud.host(site.vm)
+    site.inject("agent", host=0)
+    site.inject("power", host=failed.id)
+    site.restart()
+    site.until(lambda: site.locate() not in (None, failed.name), 26)
+    assert not site.calls["zone.update"]
+
+
+@pytest.mark.parametrize("value", ["1", "1 x 5", "1 1 99999999999", "\N{SUPERSCRIPT TWO} 1 5", "1 1 5 5"])
+def test_malformed_attributes_stop_neither_the_status_nor_a_restart(site, value):
+    site.node.template |= {UNLOCKED_ATTRIBUTE: value, LEASE_ATTRIBUTE: "name \N{SUPERSCRIPT TWO}"}
+    site.api.zone[STRAYS_ATTRIBUTE] = value
+    assert site.operate(status.read_state).guests
+    site.inject("crash")
+    site.until(lambda: site.vm.boots, 20)
+    assert not site.calls["vm.lock"]
 
 
 def test_undeployed_vm_is_deployed_where_it_runs(site):

@@ -14,7 +14,7 @@ import pytest
 from ansible_collections.nebula.ha.plugins.daemons.lib import ssh
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover import commands
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.act import node_steps
-from ansible_collections.nebula.ha.plugins.daemons.vm_failover.act.power_fencing import power_off, power_on
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.act.power_fencing import power_off, switch
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.act.vm_steps import VmSteps
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.ceph import Ceph
 from ansible_collections.nebula.ha.plugins.daemons.vm_failover.env import Environment, env
@@ -279,7 +279,7 @@ def test_fence_agent_is_killed_with_its_children(tmp_path, monkeypatch, end):
         clock.monotonic = lambda: bmc.TIMEOUT_S
         return end == "timed out"
 
-    assert end in power_on(Environment().bmc({"agent": str(agent)}, wanted))
+    assert end in switch(Environment().bmc({"agent": str(agent)}, wanted), "on")
     status = Path(f"/proc/{child.read_text().strip()}/cmdline")
     wait_until("the child has ended", lambda: not status.exists() or not status.read_bytes())
 

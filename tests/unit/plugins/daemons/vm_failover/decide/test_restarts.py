@@ -67,7 +67,7 @@ def test_no_vm_is_restarted_on_an_outdated_or_missing_agent_report() -> None:
 def test_vm_that_may_run_elsewhere_is_not_restarted() -> None:
     arriving = report(running=[1], incoming=[1])
     assert "copy that runs on node2" in why_down(cloud(vm(), node1=report(failed=[1]), node2=arriving))
-    assert "may be running on node2" in why_down(cloud(vm(), node2=None))
+    assert "may be running on node2" in why_down(replace(cloud(vm(), node2=None), strays=frozenset({1})))
     assert steps(cloud(vm(), node1=report(failed=[1]), node2=None)) == [(Action.CLAIM, "vm1")]
 
 

@@ -159,11 +159,11 @@ def test_interrupted_blocklisting_is_finished_or_undone() -> None:
 def test_paused_vm_on_working_node_is_resumed() -> None:
     """VMs are not resumed on an unresponsive node, or in report mode."""
     hangs = replace(GUESTS[0], state=UNKNOWN)
-    state = ClusterState(NODES, [hangs, *GUESTS[1:]], hung=frozenset({0}))
+    state = ClusterState(NODES, [hangs, *GUESTS[1:]], unchanged={0: 60.0})
     found = decide(state, ACT_POLICY)
     assert (only(found).action, only(found).guest) == (Action.UNPAUSE, hangs)
     assert "would be resumed" in messages(state, Policy())
-    for other in (replace(state, hung=frozenset()), replace(state, unresponsive={"node1": 3.0})):
+    for other in (replace(state, unchanged={0: 59.0}), replace(state, unresponsive={"node1": 3.0})):
         assert messages(other) == ""
 
 
@@ -175,7 +175,7 @@ def test_ha_manager_moves_retries_or_unpauses_all_affected_vms_in_a_single_round
     assert steps(FENCED) == [(Action.MOVE, guest.name) for guest in LOST]
     failed = [replace(guest, node=2, before=1, state=START_FAILED[0]) for guest in LOST]
     assert steps(replace(FENCED, guests=failed, marks={"node1": ON})) == [(Action.RETRY, guest.name) for guest in LOST]
-    assert steps(ClusterState(NODES, LOST, hung=frozenset({0, 1, 2}))) == [
+    assert steps(ClusterState(NODES, LOST, unchanged=dict.fromkeys(range(3), 60.0))) == [
         (Action.UNPAUSE, guest.name) for guest in LOST
     ]
 

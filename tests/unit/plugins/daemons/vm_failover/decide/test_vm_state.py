@@ -59,7 +59,7 @@ RUNS = report(running=[1])
 CLAIMED, STOPPED = record(POWEROFF_HARD, MANAGER), record(POWEROFF_HARD, USER)
 EXAMPLES = {
     VmState.RUNNING: cloud(vm(), node1=RUNS),
-    VmState.PAUSED: replace(cloud(vm(state=UNKNOWN), node1=RUNS), hung=frozenset({1})),
+    VmState.PAUSED: replace(cloud(vm(state=UNKNOWN), node1=RUNS), unchanged={1: 60.0}),
     VmState.CRASHED: cloud(vm(), node1=report(failed=[1])),
     VmState.SHUT_DOWN: cloud(vm(), node1=report(stopped=[1])),
     VmState.STOPPED: make_unresponsive(cloud(off(1, STOPPED)), OFF),
@@ -129,7 +129,7 @@ def test_simulated_runs_follow_the_table(monkeypatch):
 
 @pytest.mark.parametrize("own", [RUNS, None], ids=["agent reports", "agent is silent"])
 def test_paused_vm_is_not_resumed_while_another_node_runs_it(own):
-    paused = replace(cloud(vm(state=UNKNOWN), node1=own), hung=frozenset({1}))
+    paused = replace(cloud(vm(state=UNKNOWN), node1=own), unchanged={1: 60.0})
     assert steps(paused) == [(Action.UNPAUSE, "vm1")]
     assert steps(replace(paused, reports={**paused.reports, "node2": RUNS})) == []
 
