@@ -10,6 +10,7 @@ action_groups:
     - host
     - host_names
     - leader_operations
+    - maintenance_record
     - node_upgrade_info
     - rebalancing
     - resources

@@ -272,6 +272,7 @@ looks:
     - Where they apply, there are also raid, bonds, smart, api_gate, gateway, segments, networks, clock, conntrack,
       scheduler, image_sandboxes, ceph_crashes, ceph_rotation and gray (the measurements of links and disks).
     - The probes guests (node) and kvm_defaults (front-end) show what the running VMs lack.
+    - The probe growth (with Prometheus) has the daily growth of the storage.
     - The probe missed lists the hosts that were absent in a run, if there are any.
     - The probe upgrade (front-end) has the releases of an unfinished upgrade.
     - The probe processes has the runtime's version, and lists any hung processes and faulty programs.

@@ -17,6 +17,7 @@ from ...module_utils._api.client import CallError, CredentialsError
 from ...module_utils._punctuation import end_sentence
 from ..lib.cloud.system import CloudError
 from ..lib.cloud.zone import Zone
+from ..lib.journal import log_restore
 from . import commands, copies, rekey, repair, request
 from .config import CONFIG, Config
 from .restore import files
@@ -90,6 +91,7 @@ def _read_files(config: Config, options: argparse.Namespace) -> Iterator[str]:
             yield from files.list_files(config, wanted)
         else:
             yield from files.fetch(config, wanted, options.target.absolute())
+            log_restore(f"{wanted.path} from a backup of VM {wanted.vm}")
 
 
 def _restore_zone(config: Config, options: argparse.Namespace) -> Iterator[str]:
@@ -107,6 +109,7 @@ def _restore_zone(config: Config, options: argparse.Namespace) -> Iterator[str]:
             restore.load()
         else:
             yield from restore.finish()
+            log_restore(f"the control plane from backup {restore.backup.id}")
 
 
 def _execute(config: Config, options: argparse.Namespace) -> Iterator[str]:

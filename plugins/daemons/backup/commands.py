@@ -9,12 +9,14 @@ import sys
 import time
 from collections.abc import Iterator
 
+from ...module_utils._backup.advice import advise_connection
 from ...module_utils._backup.location import SFTP
 from ..lib.attributes import PAUSE_ATTRIBUTE
 from ..lib.cloud.model import DONE
 from ..lib.cloud.system import CloudError, UnresponsiveError
 from ..lib.cloud.transfer import Progress
 from ..lib.cloud.zone import Zone
+from ..lib.journal import log_restore
 from . import catalog, datastore
 from .access import advise_key, explained_errors
 from .backup_run import open_repository
@@ -39,10 +41,10 @@ def check(config: Config) -> Iterator[str]:
         if is_new and str(error).endswith(advice):
             # The role looks for the first words.
             raise UnresponsiveError(f"One step remains for backups to {config.location.host}: {advice}") from None
-        if is_new and isinstance(error, UnresponsiveError) and config.location.kind == SFTP:
+        if is_new and config.location.kind == SFTP and advise_connection(config.location, str(error)):
             # Operators often prepare the server afterwards, and need the key for that.
             raise UnresponsiveError(
-                f"{str(error).rstrip('.')}. If the server lacks the cloud's key, {advice}"
+                f"{str(error).rstrip('.')}. Once the server responds, a new one needs one more step: {advice}"
             ) from None
         if isinstance(error, UnresponsiveError) or not is_new:
             raise
@@ -94,7 +96,9 @@ def restore_vm(config: Config, name: str, wanted: str, dry_run: bool) -> Iterato
                 shown = time.monotonic()
                 print(f"Restored {progress}", file=sys.stderr, flush=True)
 
-        yield restore.execute(report=show)
+        message = restore.execute(report=show)
+        log_restore(f"backup {backup.name} of VM {name} as VM {restore.result}")
+        yield message
 
 
 def confirm(config: Config, dry_run: bool) -> Iterator[str]:

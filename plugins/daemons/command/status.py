@@ -35,8 +35,8 @@ NEXT_STEPS = {
 }
 # How long monitoring may take to replace a result that is due.
 GRACE_S = 1.5 * INTERVAL_S
-# Probes that run only a few times an hour, even for an operator who asks for new results.
-RARE = ("bmcs", "mail", "smart")
+# Probes that run only a few times an hour, and whose age does not count as that of the status.
+RARE = ("bmcs", "growth", "mail", "smart")
 
 
 def list_outdated(stored: Mapping[str, Any]) -> list[str]:
@@ -69,7 +69,9 @@ def evaluate(config: Config, responses: Responses, now: float) -> dict[str, Any]
     health = dict(snapshot.health)
     unfinished = {name: sorted(one["unfinished"]) for name, one in responses.items() if one.get("unfinished")}
     problems = [
-        {**one, "next_step": NEXT_STEPS[one["code"]]} if one["code"] in NEXT_STEPS and "effect_of" not in one else one
+        {**one, "next_step": NEXT_STEPS[one["code"]]}
+        if one["code"] in NEXT_STEPS and not {"effect_of", "planned"} & one.keys()
+        else one
         for one in health["problems"]
     ]
     # A slow login is no outage. If the zone or all web hosts are down, their own checks say so.

@@ -5,13 +5,10 @@
 
 from __future__ import annotations
 
-ZONE = 0
-# The value is the reason and the Unix time. A shutdown adds NAME=BOOT for each front-end.
-PAUSE_ATTRIBUTE = "NEBULA_HA_PAUSED"
-# An operator's pause lasts until it is lifted. That of a shutdown ends when most front-ends have booted again.
-OPERATOR, SHUTDOWN = "operator", "shutdown"
-# A timed pause ends at its Unix time, and yields to the other two.
-TIMED = "timed"
+from ...module_utils._opennebula.planned_work import OPERATOR, PAUSE_ATTRIBUTE, SHUTDOWN, TIMED, ZONE
+
+__all__ = ["BACKUP_PROGRESS_ATTRIBUTE", "FENCE_ATTRIBUTE", "OPERATOR", "PAUSE_ATTRIBUTE", "SHUTDOWN", "TIMED", "ZONE"]
+
 # Set on the zone while a scheduled backup runs.
 BACKUP_PROGRESS_ATTRIBUTE = "NEBULA_HA_BACKUP_PROGRESS"
 # Set on a host from its fencing until its release.

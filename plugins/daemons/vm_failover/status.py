@@ -10,22 +10,16 @@ from __future__ import annotations
 
 import json
 import socket
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Mapping
 from concurrent.futures import Future
 from dataclasses import asdict, replace
 from functools import partial
 
 from ...module_utils._api.client import Client
 from ...module_utils._health.manager_progress import is_hung
-from ...module_utils._health.vm_protection import (
-    DOWN,
-    FULL,
-    PROTECTED,
-    abridge,
-    discount_outage,
-    summarize_protection,
-)
-from ...module_utils._punctuation import end_sentence, make_printable
+from ...module_utils._health.reports.terminal import vm_lines
+from ...module_utils._health.vm_protection import FULL, discount_outage, summarize_protection
+from ...module_utils._placement.room import measure_room
 from ..lib.journal import WARNING, log
 from . import stalls
 from .account import Account
@@ -57,7 +51,8 @@ def show(config: Config, oned: Client, as_json: bool, peer_timeout: float = PEER
     if as_json:
         print(_format_json(config, oned, found, state))
     else:
-        print("\n".join(format_lines(found, _name_mode(config), state.paused)))
+        problems = [*(one.message for one in found.nodes), *(one.message for one in found.conflicts)]
+        print("\n".join(vm_lines(found.vms, _name_mode(config) + ", paused" * state.paused, problems)))
     return 0
 
 
@@ -93,12 +88,11 @@ def _assess(config: Config, oned: Client, peer_timeout: float, asks_ceph: bool) 
     state = replace(state, ceph_full=bool(full and full.result()))
     setup = Setup(frozenset(config.addresses), bool(config.share), config.watchdog, bool(config.witnesses))
     found = evaluate(state, config.policy, setup)
-    if stalled.result():
-        found = replace(found, vms=discount_outage(found.vms, "zone"))
-    if config.leads.exists() and is_hung(config.alive):
-        found = replace(found, vms=discount_outage(found.vms, "manager"))
-    if state.ceph_full:
-        found = replace(found, vms=discount_outage(found.vms, FULL))
+    hung = config.leads.exists() and is_hung(config.alive)
+    for cause, applies in {"zone": stalled.result(), "manager": hung, FULL: state.ceph_full}.items():
+        if applies:
+            vms, newcomers = (discount_outage(own, cause) for own in (found.vms, found.newcomers))
+            found = replace(found, vms=vms, newcomers=newcomers)
     return found, state
 
 
@@ -107,7 +101,9 @@ def _name_mode(config: Config) -> str:
 
 
 def _format_json(config: Config, oned: Client, found: Protection, state: ClusterState) -> str:
-    return json.dumps({**as_dict(found, _name_mode(config), state.paused), "failed": list_failed(state, oned)})
+    room = [asdict(one) for one in measure_room(found.targets, found.plans, state.guests, state.groups)]
+    status = as_dict(found, _name_mode(config), state.paused)
+    return json.dumps({**status, "room": room, "failed": list_failed(state, oned)})
 
 
 def read_state(config: Config, oned: Client, peer_timeout: float = PEER_TIMEOUT_S) -> ClusterState:
@@ -167,6 +163,7 @@ def as_dict(found: Protection, mode: str, paused: bool) -> dict[str, object]:
         "mode": mode,
         "paused": paused,
         "vms": [asdict(vm) for vm in found.vms],
+        "newcomers": [asdict(vm) for vm in found.newcomers],
         "conflicts": [
             {"group": one.group, "vms": [guest.id for guest in one.guests], "message": one.message}
             for one in found.conflicts
@@ -174,27 +171,3 @@ def as_dict(found: Protection, mode: str, paused: bool) -> dict[str, object]:
         "node_problems": [asdict(one) for one in found.nodes],
         "ineffective_groups": [{"vm": f"{vm.name} ({vm.id})", "nics": vm.ineffective_groups} for vm in found.exposed],
     }
-
-
-def format_lines(found: Protection, mode: str, paused: bool) -> list[str]:
-    """Return the summary, a row for each reason why VMs are down or unprotected, and the other problems."""
-    lines = [summarize_protection(found.vms), f"Mode: {mode}{', paused' if paused else ''}"]
-    groups: dict[tuple[str, str, str], list[str]] = {}
-    for vm in sorted(found.vms, key=lambda vm: vm.state != DOWN):
-        if vm.state != PROTECTED:
-            groups.setdefault((vm.state, vm.reason, vm.remedy), []).append(str(vm))
-    if groups:
-        lines += ["", _format_row(("STATE", "COUNT", "VMS, REASON AND REMEDY"))]
-    for (state, reason, remedy), names in groups.items():
-        rows = (
-            (state, str(len(names)), abridge(names)),
-            ("", "", end_sentence(f"{'It' if len(names) == 1 else 'Each'} {reason}")),
-        )
-        lines += [_format_row(row) for row in (*rows, ("", "", remedy))]
-    problems = [*(one.message for one in found.nodes), *(one.message for one in found.conflicts)]
-    lines += ["", *map(end_sentence, problems)] if problems else []
-    return [make_printable(line) for line in lines]
-
-
-def _format_row(cells: Sequence[str]) -> str:
-    return f"{cells[0]:<11}  {cells[1]:>5}  {cells[2]}"

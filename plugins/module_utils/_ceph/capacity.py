@@ -1,7 +1,7 @@
 # Copyright: Nebula HA contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Predict how full the OSDs get when Ceph restores the replicas of a failed disk. No I/O.
+"""Predict how full the OSDs get when Ceph restores the replicas of a failed disk or host. No I/O.
 
 CRUSH puts a placement group's replicas into different failure domains, which it draws by weight. The data of a failed
 OSD goes to the OSDs whose share of the placement groups grows without it. If there are only as many domains as
@@ -69,21 +69,28 @@ def parse_disks(usage: Any) -> list[Disk]:
     ]
 
 
-def parse_placements(osd_map: Any, rules: Any, pool_usage: Any) -> dict[Placement, int]:
-    """Return the bytes stored with each placement, given the output of `osd dump`, `osd crush rule dump` and `df`.
+def _find_placements(osd_map: Any, rules: Any) -> Iterator[tuple[Any, Placement]]:
+    """Yield each pool with its placement.
 
     Rules that choose in several steps are left out. Ceph's commands create none for replicated pools.
     """
     steps = {rule["rule_id"]: rule["steps"] for rule in rules}
-    used = {pool["id"]: pool["stats"]["bytes_used"] for pool in pool_usage["pools"]}
-    placements: dict[Placement, int] = defaultdict(int)
     for pool in osd_map["pools"]:
         own = steps.get(pool["crush_rule"], ())
         roots = [step["item_name"] for step in own if step["op"] == "take"]
         domains = [step["type"] for step in own if step["op"].startswith("choose")]
-        if len(roots) == len(domains) == 1 and used.get(pool["pool"]):
+        if len(roots) == len(domains) == 1:
             root, _tilde, device_class = roots[0].partition("~")
-            placements[Placement(root, device_class, domains[0], pool["size"])] += used[pool["pool"]]
+            yield pool, Placement(root, device_class, domains[0], pool["size"])
+
+
+def parse_placements(osd_map: Any, rules: Any, pool_usage: Any) -> dict[Placement, int]:
+    """Return the bytes stored with each placement, given the output of `osd dump`, `osd crush rule dump` and `df`."""
+    used = {pool["id"]: pool["stats"]["bytes_used"] for pool in pool_usage["pools"]}
+    placements: dict[Placement, int] = defaultdict(int)
+    for pool, placement in _find_placements(osd_map, rules):
+        if used.get(pool["pool"]):
+            placements[placement] += used[pool["pool"]]
     return dict(placements)
 
 
@@ -141,3 +148,26 @@ def predict_losses(disks: Sequence[Disk], placements: Mapping[Placement, int]) -
         ]
         if losses:
             yield max(losses, key=lambda loss: loss.fill)
+
+
+def predict_room(disks: Sequence[Disk], osd_map: Any, rules: Any, pool_usage: Any) -> dict[str, int]:
+    """Return the bytes that each pool can still store, such that Ceph could restore the replicas of any one host.
+
+    A pool has no entry if Ceph would have nowhere to restore them, as with three hosts.
+    """
+    ratio = min(osd_map["backfillfull_ratio"], osd_map["full_ratio"])
+    pools, stored = list(_find_placements(osd_map, rules)), parse_placements(osd_map, rules, pool_usage)
+    members = {placement: list(filter(placement.includes, disks)) for _pool, placement in pools}
+    before = {placement: _estimate_shares(placement, own) for placement, own in members.items()}
+    room: dict[Placement, float] = {}
+    for host in {disk.buckets.get("host") for disk in disks}:
+        left = {key: [disk for disk in own if disk.buckets.get("host") != host] for key, own in members.items()}
+        after = {placement: _estimate_shares(placement, own) for placement, own in left.items()}
+        free = {disk.name: (ratio * disk.size - disk.used) * 1024 for disk in disks}
+        for placement, shares in after.items():
+            for name, share in shares.items():
+                free[name] -= stored.get(placement, 0) / placement.replicas * (share - before[placement][name])
+        for placement, shares in after.items():
+            if limits := [free[name] / share for name, share in shares.items() if share > before[placement][name]]:
+                room[placement] = min(*limits, room.get(placement, math.inf))
+    return {pool["pool_name"]: max(int(room[placement]), 0) for pool, placement in pools if placement in room}

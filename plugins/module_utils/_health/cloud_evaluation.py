@@ -16,11 +16,12 @@ from dataclasses import dataclass
 from typing import Any
 
 from .causes import put_lost_quorum_first
-from .checks import CHECKS, KINDS, backup, gateway, gray
+from .checks import CHECKS, KINDS, backup, gateway, gray, room
 from .checks.host import separate_timeouts
 from .checks.vms import protection
 from .cloud_view import Problem, View, url
 from .model import Cloud, Host
+from .planned import choose_headline, list_work, mark_planned
 from .problems import ADVICE, RUN, Health, Severity, counted, summarize
 
 STATE_SUMMARIES = {group: does for checks in CHECKS for group, does in checks.does.items()}
@@ -98,6 +99,8 @@ class CloudHealth:
     gateways: Mapping[str, Any] | None = None
     room: Mapping[str, Any] | None = None
     planned: tuple[Mapping[str, Any], ...] = ()
+    # The state in words for people, which allow for planned work.
+    headline: str = ""
 
     @property
     def may_settle(self) -> bool:
@@ -115,7 +118,7 @@ class CloudHealth:
         return {
             "healthy": self.state is Health.HEALTHY,
             "state": self.state.value,
-            "headline": self.state.value.replace("_", " "),
+            "headline": self.headline,
             "sentence": self.sentence,
             "name": self.name,
             "web": self.web,
@@ -166,13 +169,16 @@ def evaluate_cloud(
     found = [problem for checks in CHECKS for check in checks.problems for problem in check(view)]
     faults = gray.find_faults(view)
     attributed = list(gray.put_causes_first(view, faults, _in_order(_drop_secondary(found))))
-    problems = tuple(put_lost_quorum_first(view, attributed))
+    ordered = put_lost_quorum_first(view, attributed)
+    work = tuple(list_work(view, ordered))
+    problems = tuple(mark_planned(view, work, ordered))
     state = Health.of(problem.kind.severity for problem in problems)
+    headline = choose_headline(state, work, problems)
     # None means that the package is not installed. An empty string means that there is no probe result.
     versions = [host.value("package", "version", "") for host in view.of("frontends")]
     return CloudHealth(
         state=state,
-        sentence=_summary(view, state, problems),
+        sentence=_summary(view, state.words if state is Health.NO_SERVICE else f"is {headline}", problems),
         name=cloud.name,
         web=view.web,
         api=_api(view),
@@ -197,6 +203,9 @@ def evaluate_cloud(
         protection=gray.discount_protection(view, faults, protection(view)),
         backups=backup.summary(view),
         gateways=gateway.summary(view),
+        room=room.summary(view, gray.endangers_failover(view, faults)),
+        planned=work,
+        headline=headline,
         not_set_up=tuple(name for name in NOT_SET_UP if not cloud.settings.get(f"has_{name}", True)),
     )
 
@@ -208,15 +217,15 @@ def _api(view: View) -> str | None:
     return None if leader is None else url("http", leader.address, view.cloud.rpc_port) + "RPC2"
 
 
-def _summary(view: View, state: Health, problems: Sequence[Problem]) -> str:
+def _summary(view: View, state: str, problems: Sequence[Problem]) -> str:
     facts = [counted(len(view.machines), "host")]
     if view.zone is not None and view.leader is not None:
         facts.append(f"{view.leader} leads {view.zone['following']} of {len(view.zone['servers'])} servers")
     if view.cloud.floating_address and len(view.holders) == 1:
         facts.append(f"{view.holders[0].name} holds {view.address}")
-    text = f"Cloud {view.cloud.name} {state.words}: {', '.join(facts)}."
+    text = f"Cloud {view.cloud.name} {state}: {', '.join(facts)}."
     reasons = [
-        problem.sentence for problem in problems if problem.kind.severity is not ADVICE and not problem.effect_of
+        one.sentence for one in problems if one.kind.severity is not ADVICE and not (one.effect_of or one.planned)
     ]
     if reasons:
         text += f" {summarize(reasons)}"
@@ -230,7 +239,8 @@ def _evaluate_host(view: View, host: Host, problems: Sequence[Problem]) -> HostH
     own = (item for item in problems if host.name in (item.machine, *gray.list_hosts(item.fault)))
     serious = [item for item in own if item.kind.severity is not ADVICE]
     parts = tuple(_part(view, host, part, serious) for part in host.parts)
-    summary = dict.fromkeys(problem.kind.meaning for problem in serious) or dict.fromkeys(part.does for part in parts)
+    meanings = ["in maintenance" if problem.planned else problem.kind.meaning for problem in serious]
+    summary = dict.fromkeys(meanings or (part.does for part in parts))
     state = _worst([part.state for part in parts])
     return HostHealth(host.name, host.address, state, ", ".join(item for item in summary if item), parts)
 

@@ -33,6 +33,8 @@ class Problem:
     effect_of: str = ""
     # The next step that an effect would have without that fault.
     own_step: str = ""
+    # The planned work that explains the problem: the name of the host in maintenance, or "pause".
+    planned: str = ""
 
     def as_dict(self) -> dict[str, Any]:
         """Return the problem as a JSON-serializable dict."""
@@ -44,7 +46,9 @@ class Problem:
             "sentence": self.sentence,
             **({"measures": list(self.measures)} if self.measures else {}),
             "next_step": self.next_step,
-            **{key: value for key in ("vm", "fault", "effect_of", "own_step") if (value := getattr(self, key))},
+            **{
+                key: text for key in ("vm", "fault", "effect_of", "own_step", "planned") if (text := getattr(self, key))
+            },
         }
 
 

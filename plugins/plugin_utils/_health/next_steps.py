@@ -133,6 +133,11 @@ def _login(health: Mapping[str, Any], start: Start, secrets: Secrets) -> Iterabl
 
 def _advised(health: Mapping[str, Any], start: Start) -> Iterable[tuple[str, list[str]]]:
     """Suggest recover.yml if it can repair any problem, otherwise the playbooks named in the next steps."""
+    # Both recover and site would start the services of a host in maintenance.
+    if hosts := [work["host"] for work in health["planned"] if work["host"]]:
+        ends = [start.playbook("maintain", f"-e maintain_host={name}", "-e maintain_done=true") for name in hosts]
+        yield "To end the maintenance:", ends
+        return
     problems = [problem for problem in health["problems"] if "effect_of" not in problem]
     if not health["healthy"] and any(problem["code"] not in MANUAL for problem in problems):
         repair = start.playbook("recover")

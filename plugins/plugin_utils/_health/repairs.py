@@ -21,6 +21,9 @@ def repair_lines(verdict: Mapping[str, Any]) -> list[str]:
     repaired = [problem for problem in problems if problem["code"] not in MANUAL]
     manual = [problem for problem in problems if problem["code"] in MANUAL]
     lines = [str(verdict["sentence"])]
+    for work in verdict["planned"]:
+        effect = " This playbook would start its services." if work["host"] else ""
+        lines.append(f"{work['sentence']}{effect} {work['next_step']}")
     if repaired:
         lines += ["", "Problems that this playbook repairs:", *(f"  {problem['sentence']}" for problem in repaired)]
     if manual:

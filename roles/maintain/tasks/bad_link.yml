@@ -46,6 +46,10 @@
       delegate_to: "{{ __maintain_peer.name }}"
       when: __maintain_monitored
 
+    - name: Record the start of the maintenance
+      ansible.builtin.import_tasks: "{{ role_path }}/tasks/record.yml"
+      vars: {__maintain_record_state: present}
+
     - name: Check that the gateways can do without the host
       ansible.builtin.include_tasks: gateways.yml
       when: "'nebula-gateway' in __maintain_units"

@@ -7,6 +7,10 @@
   delegate_to: "{{ __maintain_peer.name }}"
   when: __maintain_monitored
 
+- name: Record the start of the maintenance
+  ansible.builtin.import_tasks: "{{ role_path }}/tasks/record.yml"
+  vars: {__maintain_record_state: present}
+
 - name: Evacuate the node
   ansible.builtin.include_tasks: evacuate.yml
   when: __maintain_node

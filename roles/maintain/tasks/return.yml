@@ -58,6 +58,10 @@
     kvm_node_frontend: "{{ __maintain_peer.name }}"
   when: __maintain_node
 
+- name: Record the end of the maintenance
+  ansible.builtin.import_tasks: "{{ role_path }}/tasks/record.yml"
+  vars: {__maintain_record_state: absent}
+
 # The alerts take a few minutes to resolve.
 - name: Shorten the host's alert silence to five minutes
   nebula.ha.alert_silence:

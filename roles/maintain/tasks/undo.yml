@@ -35,6 +35,11 @@
       register: __maintain_ceph_left
       when: __maintain_noout.changed | default(false)
 
+- name: Delete the record that this run has made  # noqa: no-handler
+  ansible.builtin.import_tasks: "{{ role_path }}/tasks/record.yml"
+  vars: {__maintain_record_state: absent}
+  when: __maintain_record.changed | default(false)
+
 - name: Report the failure and the state of the host
   ansible.builtin.fail:
     msg: >-

@@ -167,6 +167,12 @@ def test_failed_evacuation_shows_its_progress_and_leaves_the_node_enabled_and_un
     assert "The cause. The maintenance was cancelled, and fe1 is in service as before." in output
 
 
+@pytest.mark.parametrize(("new", "states"), [(True, ["present", "absent"]), (False, ["present"])])
+def test_cancelled_maintenance_deletes_only_its_own_record(tmp_path, new, states):
+    calls, _output = fail_maintenance(tmp_path, evacuation=[PLAN, FAILURE, PLAN], maintenance_record=[{"changed": new}])
+    assert [given["state"] for module, given in calls if module == "maintenance_record"] == states
+
+
 def test_failed_handover_restarts_oned_and_reports_what_cannot_be_undone(tmp_path):
     calls, output = fail_maintenance(tmp_path, zone_health=[{}, {}, FAILURE], evacuation=[PLAN, PLAN, FAILURE])
     modules = [module for module, _given in calls]

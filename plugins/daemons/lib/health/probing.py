@@ -34,7 +34,7 @@ SLOW_S = {
     **dict.fromkeys(("ceph_crashes", "clock", "image_sandboxes"), 300.0),
     **dict.fromkeys(("guests", "kvm_defaults"), 120.0),
     "mail": 600.0,
-    "smart": 900.0,
+    **dict.fromkeys(("growth", "smart"), 900.0),
     # A BMC locks its account after repeated logins with a wrong password. Such errors are values, not failures.
     "bmcs": 900.0,
 }

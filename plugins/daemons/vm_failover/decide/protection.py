@@ -5,8 +5,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
-from dataclasses import dataclass, replace
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass, field, replace
 
 from ....module_utils._health.vm_protection import (
     BMC,
@@ -27,6 +27,7 @@ from ....module_utils._placement.scheduler import (
     BOUND,
     CAPACITY,
     REQUIREMENTS,
+    RUNNING,
     Conflict,
     Guest,
     Node,
@@ -35,7 +36,7 @@ from ....module_utils._placement.scheduler import (
 )
 from ..agent.protocol import DISK_FAULTS, MEDIUM, PAUSED, STALLED
 from .desired import FAILOVER_ATTRIBUTE, SHUTDOWN_POWEROFF, failover_enabled
-from .faults import STORAGE_NAMES, describe_fault, has_dead_disk, has_disks_on, list_outages, lost_storage
+from .faults import STORAGE_NAMES, accepts_vms, describe_fault, has_dead_disk, has_disks_on, list_outages, lost_storage
 from .fencing import suspects
 from .holds import DISK, MONITOR, OSD, RELAY, ZONE, select
 from .moves import Planner
@@ -77,6 +78,11 @@ class Protection:
     nodes: Sequence[NodeProblem]
     # The VMs with security groups that have no effect.
     exposed: Sequence[Guest] = ()
+    # For the room: the nodes, which serve only if they can start any VM; the plan for each one's failure, by its ID;
+    # and the protection that a new VM would have on each, apart from capacity.
+    targets: Sequence[Node] = ()
+    plans: Mapping[int, Plan] = field(default_factory=dict)
+    newcomers: Sequence[VmStatus] = ()
 
 
 def evaluate(state: ClusterState, policy: Policy, setup: Setup) -> Protection:
@@ -86,11 +92,15 @@ def evaluate(state: ClusterState, policy: Policy, setup: Setup) -> Protection:
     failed = [node.name for node in suspects(state, replace(policy, silence=0))]
     vms = [_describe_misrecorded(guest, state, policy) for guest in list_misrecorded(state)]
     misrecorded = {vm.id for vm in vms}
+    plans, newcomers = {}, []
     for node in state.nodes:
         own = [vm for vm in classified if vm.node is node and vm.guest.id not in misrecorded]
         up = [vm.guest for vm in own if vm.guest.id not in down and _is_in_service(vm, state)]
         movable = [one for one in up if _is_managed(one, policy) and one.datastore in state.shared]
-        failure = _Failure(node, state, policy, setup, Planner(state).place(node, movable), failed)
+        plans[node.id] = Planner(state).place(node, movable)
+        failure = _Failure(node, state, policy, setup, plans[node.id], failed)
+        new = Guest(-1, "", node.id, RUNNING, 0, 0, datastore=min(state.shared, default=0))
+        newcomers.append(failure.assess(replace(new, user_template={FAILOVER_ATTRIBUTE: "yes"})))
         vms += [_check_disks(guest, state, policy) or failure.assess(guest) for guest in up]
         vms += [_describe_down(vm, down[vm.guest.id], state, policy) for vm in own if vm.guest.id in down]
     return Protection(
@@ -98,7 +108,15 @@ def evaluate(state: ClusterState, policy: Policy, setup: Setup) -> Protection:
         find_conflicts(state.nodes, [guest for guest in state.guests if guest.id not in down], state.groups),
         [one for node in state.nodes if node.name in setup.nodes for one in _check_node(node, state, setup)],
         [guest for guest in state.guests if guest.ineffective_groups],
+        [node if _starts_any_vm(node, state) else replace(node, serves=False) for node in state.nodes],
+        plans,
+        newcomers,
     )
+
+
+def _starts_any_vm(node: Node, state: ClusterState) -> bool:
+    report = state.reports.get(node.name)
+    return accepts_vms(node, state) and not (report and any(uptime < 0 for uptime in report.storage.values()))
 
 
 def _is_managed(guest: Guest, policy: Policy) -> bool:

@@ -43,6 +43,7 @@ from . import (
     node,
     patches,
     processes,
+    room,
     runtime,
     scheduler,
     storage,
@@ -91,6 +92,7 @@ CHECKS = (
     guests.CHECKS,
     backup.CHECKS,
     monitoring.CHECKS,
+    room.CHECKS,
 )
 
 # The catalog of all cloud and zone problems, by code.

@@ -83,20 +83,21 @@ def ceph(view: View) -> Iterator[Problem]:
         if (failure := host.failed("ceph")) is not None:
             message = f"{host.name} cannot access Ceph: {failure}."
             yield view.problem("ceph_silent", host, None, message, int(failure.endswith("is not installed")))
-    pool = _read_pool(view)
+    pool = read_pool(view)
     if pool and pool["free"] < FULL * (pool["free"] + pool["used"]) and not ceph_cluster.is_full(view):
         state = "full: VMs can neither write nor restart" if is_full(view) else "nearly full"
         yield view.problem("ceph_full", None, None, f"Ceph's pool {pool['pool']} is {state}.")
 
 
-def _read_pool(view: View) -> Mapping[str, Any]:
+def read_pool(view: View) -> Mapping[str, Any]:
+    """Return the pool's name and space, from any host that has read them."""
     results = (host.get_result("ceph") for host in view.machines)
     return next((result.values for result in results if result and result.failure is None), {})
 
 
 def is_full(view: View) -> bool:
     """Return whether Ceph accepts no writes of VMs. Of an existing cluster, only the pool's free space is known."""
-    pool = _read_pool(view)
+    pool = read_pool(view)
     return ceph_cluster.is_full(view) if view.of(ceph_cluster.GROUP) else bool(pool.get("used") and not pool["free"])
 
 

@@ -197,7 +197,8 @@ def _probe_capacity(cluster: Any) -> probes.ProbeValues:
         usage = _query(cluster, "osd df", output_method="tree")
         osd_map, rules, pool_usage = (_query(cluster, prefix) for prefix in CAPACITY_QUERIES)
         fullest = summarize_fullest(osd_map, usage, float(cluster.conf_get("osd_failsafe_full_ratio")))
-        return {**summarize_capacity(osd_map, rules, pool_usage, usage), **fullest}
+        room = capacity.predict_room(capacity.parse_disks(usage), osd_map, rules, pool_usage)
+        return {**summarize_capacity(osd_map, rules, pool_usage, usage), **fullest, "room": room}
     return {}
 
 
@@ -226,7 +227,8 @@ def _probe_releases() -> probes.ProbeValues:
     return {"installed": required if is_settled else installation.read_installed(), "required": required}
 
 
-def _read_cluster(view: View) -> Mapping[str, Any]:
+def read_cluster(view: View) -> Mapping[str, Any]:
+    """Return the cluster's state, from any host that has read it."""
     results = (host.get_result(PROBE) for host in view.of(GROUP))
     return next((result.values for result in results if result and result.failure is None), {})
 
@@ -261,7 +263,7 @@ def access(view: View) -> Iterator[Problem]:
 
 def daemons(view: View) -> Iterator[Problem]:
     """Report each daemon that should run and does not. Ceph itself is content with a single manager."""
-    cluster = _read_cluster(view)
+    cluster = read_cluster(view)
     for name in dict.fromkeys((*cluster.get("monitors", ()), *cluster.get("members", ()))):
         kinds = cluster["running"] if name in cluster["monitors"] else ("mon",)
         down = [f"{kind}.{name}" for kind in kinds if name not in cluster["running"][kind]]
@@ -281,12 +283,12 @@ def daemons(view: View) -> Iterator[Problem]:
 def is_full(view: View) -> bool:
     """Return whether a pool that the VMs need accepts no writes."""
     pool = next(filter(None, (host.value("ceph", "pool") for host in view.machines)), "")
-    return bool(fullness.select_own(_read_cluster(view).get("full_pools", ()), pool))
+    return bool(fullness.select_own(read_cluster(view).get("full_pools", ()), pool))
 
 
 def full_pools(view: View) -> Iterator[Problem]:
     """Report all full pools and disks as one problem, with a way to free space."""
-    cluster = _read_cluster(view)
+    cluster = read_cluster(view)
     if FULL_CHECKS.isdisjoint(cluster.get("checks", ())):
         return
     pools = cluster.get("full_pools", {})
@@ -308,7 +310,7 @@ def full_pools(view: View) -> Iterator[Problem]:
 
 def cluster_health(view: View) -> Iterator[Problem]:
     """Report Ceph's own health checks. Unknown ones are advice, unless Ceph rates them as errors."""
-    cluster = _read_cluster(view)
+    cluster = read_cluster(view)
     placed = {f"osd.{osd}": f"osd.{osd} on {host}" for host, osds in cluster.get("osds", {}).items() for osd in osds}
     for name, check in cluster.get("checks", {}).items():
         if name not in REPEATED:
@@ -335,7 +337,7 @@ def spare_capacity(view: View) -> Iterator[Problem]:
 
 def describe(view: View, host: Host) -> str:
     """Summarize a healthy host's daemons."""
-    cluster = _read_cluster(view)
+    cluster = read_cluster(view)
     count = len(cluster.get("osds", {}).get(host.name, ()))
     monitor = ["a monitor"] if host.name in cluster.get("monitors", ()) else []
     return f"runs {' and '.join([*monitor, counted(count, 'OSD')])}"

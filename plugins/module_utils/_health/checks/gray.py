@@ -195,11 +195,14 @@ def put_causes_first(view: View, faults: Sequence[Fault], problems: Sequence[Pro
     yield from problems
 
 
+def endangers_failover(view: View, faults: Sequence[Fault]) -> bool:
+    """Return whether a failover may need a link or disk that is faulty."""
+    return any(MANAGEMENT in one.networks or _carries_storage(view, one) for one, _current in faults)
+
+
 def discount_protection(view: View, faults: Sequence[Fault], entry: Mapping[str, Any] | None) -> Any:
-    """Return the report's entry on VM protection. A failover may need the very link or disk that is faulty."""
-    if not entry or not entry["protected"]:
-        return entry
-    if not any(MANAGEMENT in one.networks or _carries_storage(view, one) for one, _current in faults):
+    """Return the report's entry on VM protection as it is with some faults."""
+    if not entry or not entry["protected"] or not endangers_failover(view, faults):
         return entry
     doubt = {"state": UNPROTECTED, "cause": "fault", "reason": FAULT_REASON, "remedy": EFFECT_STEP, "fencing": ()}
     down = f"; {entry['down']} down" if entry["down"] else ""

@@ -10,6 +10,7 @@ import socket
 from collections.abc import Iterator, Mapping
 from dataclasses import asdict
 from typing import Any
+from xml.etree import ElementTree
 
 from ..._api.client import CallError, Client, CredentialsError, endpoint_url, read_session
 from ..._api.model import HostState, host_dict, parse_hosts
@@ -22,6 +23,7 @@ from ..._opennebula.host_names import (
     parse_records,
     resolve_records,
 )
+from ..._opennebula.planned_work import MAINTENANCE_ATTRIBUTE, PAUSE_ATTRIBUTE, ZONE
 from ..._punctuation import end_sentence
 from .. import probes
 from ..cloud_view import Checks, Problem, View
@@ -99,7 +101,7 @@ def probe_libvirt(options: probes.Options) -> probes.ProbeValues:
 
 
 def probe_hosts(options: probes.Options) -> probes.ProbeValues:
-    """Read the host pool from the local oned."""
+    """Read the host pool and the zone's records of planned work from the local oned."""
     try:
         session = read_session(options["auth_file"])
         client = Client(endpoint_url(options["address"], options["port"]), session, options["timeout"])
@@ -107,7 +109,21 @@ def probe_hosts(options: probes.Options) -> probes.ProbeValues:
     except (CallError, CredentialsError) as error:
         raise probes.ProbeError(str(error)) from None
     resolved = resolve_records(records, options["names"])
-    return {"hosts": [host_dict(host) for host in found], "records": [asdict(record) for record in resolved]}
+    return {
+        "hosts": [host_dict(host) for host in found],
+        "records": [asdict(record) for record in resolved],
+        "planned": _read_planned(client),
+    }
+
+
+def _read_planned(client: Client) -> dict[str, str] | None:
+    try:
+        zone = client.info(ElementTree.fromstring, "one.zone.info", ZONE)
+    except CallError:
+        # The zone's checks report that.
+        return None
+    attributes = {"maintenance": MAINTENANCE_ATTRIBUTE, "pause": PAUSE_ATTRIBUTE}
+    return {key: zone.findtext(f"TEMPLATE/{name}", "") for key, name in attributes.items()}
 
 
 def probe_names(options: probes.Options) -> probes.ProbeValues | None:
@@ -126,7 +142,7 @@ def probe_names(options: probes.Options) -> probes.ProbeValues | None:
 
 def nodes(view: View) -> Iterator[Problem]:
     """Check that each node runs libvirt and is monitored by OpenNebula."""
-    hosts = _hosts(view)
+    hosts = read_pool(view)
     for machine in view.of("nodes"):
         why = machine.failed("libvirt")
         if why is not None:
@@ -178,7 +194,7 @@ def unknown_hosts(view: View) -> Iterator[Problem]:
     ours = {value for machine in view.of("nodes") for value in (machine.name, machine.address)}
     ours |= {host["name"] for machine in view.of("nodes") if (host := _host_of(view, machine))}
     ours |= {record.name for _machine, records in _find_duplicates(view) for record in records}
-    for host in _hosts(view) or ():
+    for host in read_pool(view) or ():
         if host["name"] not in ours:
             message = f"OpenNebula's host {host['name']} ({host['state']}) is not in the inventory."
             yield view.problem("host_unknown", None, "nodes", message, id=host["id"])
@@ -205,28 +221,34 @@ def summarize_state(view: View, machine: Host) -> str:
 
 
 def _find_duplicates(view: View) -> Iterator[tuple[Host, list[Record]]]:
-    records = [Record(**values) for values in _hosts(view, "records") or ()]
+    records = [Record(**values) for values in read_pool(view, "records") or ()]
     names = {machine.name for machine in view.of("nodes")}
     for machine in view.of("nodes"):
         if found := find_duplicates(records, Node(machine.name, (machine.address,)), names):
             yield machine, found
 
 
-def _hosts(view: View, key: str = "hosts") -> list[Mapping[str, Any]] | None:
-    """Return the host pool from the leader, or else from any front-end. None if no front-end returned it."""
+def read_pool(view: View, key: str = "hosts") -> Any:
+    """Return a value of the probe `hosts` from the leader, or else from any front-end. None if none returned it."""
     for host in sorted(view.of("frontends"), key=lambda host: host.name != view.leader):
         found = host.value("hosts", key)
         if found is not None:
-            return list(found)
+            return found
     return None
+
+
+def is_enabled(view: View, machine: Host) -> bool:
+    """Return whether a host is a node that is known not to be disabled."""
+    host = _host_of(view, machine) if "nodes" in machine.parts else None
+    return host is not None and not HostState[host["state"]].disabled
 
 
 def _host_of(view: View, machine: Host) -> Mapping[str, Any] | None:
     """Return a node's entry in the host pool, where kvm_node_name may have given it another name."""
-    hosts = {host["name"]: host for host in _hosts(view) or ()}
+    hosts = {host["name"]: host for host in read_pool(view) or ()}
     if named := hosts.get(machine.name) or hosts.get(machine.address):
         return named
-    records = [Record(**values) for values in _hosts(view, "records") or ()]
+    records = [Record(**values) for values in read_pool(view, "records") or ()]
     found = find_likely(records, Node(machine.name, (machine.address,)), {one.name for one in view.of("nodes")})
     return hosts.get(found[0].name) if found else None
 

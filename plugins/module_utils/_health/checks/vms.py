@@ -9,7 +9,7 @@ import json
 import os
 import re
 import socket
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from contextlib import suppress
 from dataclasses import asdict, fields, replace
 from pathlib import Path
@@ -177,7 +177,7 @@ def managers(view: View) -> Iterator[Problem]:
         if state != "active":
             message = f"The HA manager on {host.name} is {state}: no VM is restarted while {host.name} leads."
             yield advise_unless(acts, view.problem("ha_manager_down", host, "frontends", message))
-        if host.name != view.leader or _get_status(view) is not None:
+        if host.name != view.leader or get_status(view) is not None:
             continue
         why, outdated = host.failed("protection"), host.value("protection", "outdated", False)
         if why or outdated or state == "active":
@@ -189,7 +189,7 @@ def managers(view: View) -> Iterator[Problem]:
 
 def nodes(view: View) -> Iterator[Problem]:
     """Report what the agents show about their nodes."""
-    status = _get_status(view) or {}
+    status = get_status(view) or {}
     for item in status.get("node_problems", ()):
         host, code = view.by_name.get(item["node"]), NODE_CODES.get(item["kind"])
         if host is not None and code is not None:
@@ -200,14 +200,14 @@ def nodes(view: View) -> Iterator[Problem]:
 
 def guests(view: View) -> Iterator[Problem]:
     """Report the pause, each VM that is down or unprotected, and each broken rule of a VM group."""
-    status = _get_status(view)
+    status = get_status(view)
     if status is None:
         return
     if status["paused"]:
         yield view.problem("ha_paused", None, "nodes", "HA is paused: no node is fenced and no VM is restarted.")
     # Other checks report these causes once, instead of for each VM.
     reported = ("zone", "manager", FULL) if ceph.is_full(view) else ("zone", "manager")
-    for vm in _list_vms(view, status):
+    for vm in list_vms(view, status["vms"]):
         if vm.state == DOWN or (vm.state != PROTECTED and vm.cause not in reported):
             code = RECORD_CODES.get(vm.cause, "vm_down" if vm.state == DOWN else "vm_unprotected")
             problem = view.problem(code, None, "nodes", f"VM {vm} {vm.predicate}", remedy=vm.remedy)
@@ -219,7 +219,7 @@ def guests(view: View) -> Iterator[Problem]:
 def failed_guests(view: View) -> Iterator[Problem]:
     """Report the VMs in each failure state. Any user can cause one, so it is advice and blocks no operation."""
     by_state: dict[tuple[str, str], list[Mapping[str, Any]]] = {}
-    for vm in (_get_status(view) or {}).get("failed", ()):
+    for vm in (get_status(view) or {}).get("failed", ()):
         by_state.setdefault((vm["state"], vm.get("remedy") or RETRY), []).append(vm)
     for (state, remedy), vms in sorted(by_state.items()):
         names = [f"{vm['name'][:NAME_LENGTH]} ({vm['id']})" for vm in vms[:FAILED_NAMES]]
@@ -230,19 +230,10 @@ def failed_guests(view: View) -> Iterator[Problem]:
 
 def protection(view: View) -> dict[str, Any] | None:
     """Return the report's entry on VM protection, or None if that is unknown."""
-    status = _get_status(view)
+    status = get_status(view)
     if status is None:
         return None
-    vms = _list_vms(view, status)
-    if view.zone is not None and not view.zone["serving"]:
-        vms = discount_outage(vms, "zone")
-    leader = view.by_name[view.leader or ""]
-    if leader.value("ha_manager", "state") not in (None, "active"):
-        vms = discount_outage(vms, "manager")
-    if processes.has_hung_vm_driver(leader):
-        vms = discount_outage(vms, "driver")
-    if ceph.is_full(view):
-        vms = discount_outage(vms, FULL)
+    vms = discount(view, list_vms(view, status["vms"]))
     return {
         "sentence": summarize_protection(vms),
         "mode": status["mode"],
@@ -255,15 +246,28 @@ def protection(view: View) -> dict[str, Any] | None:
     }
 
 
-def _get_status(view: View) -> Mapping[str, Any] | None:
+def discount(view: View, vms: list[VmStatus]) -> list[VmStatus]:
+    """Return VMs as they are during the outages that health sees."""
+    if view.zone is not None and not view.zone["serving"]:
+        vms = discount_outage(vms, "zone")
+    leader = view.by_name[view.leader or ""]
+    if leader.value("ha_manager", "state") not in (None, "active"):
+        vms = discount_outage(vms, "manager")
+    if processes.has_hung_vm_driver(leader):
+        vms = discount_outage(vms, "driver")
+    return discount_outage(vms, FULL) if ceph.is_full(view) else vms
+
+
+def get_status(view: View) -> Mapping[str, Any] | None:
     """Return the leader's status. That of a stale leader is outdated."""
     leader = view.by_name.get(view.leader or "")
     return leader.value("protection", "status") if leader and view.of("nodes") else None
 
 
-def _list_vms(view: View, status: Mapping[str, Any]) -> list[VmStatus]:
+def list_vms(view: View, entries: Iterable[Mapping[str, Any]]) -> list[VmStatus]:
+    """Convert VMs of the leader's status, and allow for the BMCs that do not work."""
     known = {item.name for item in fields(VmStatus)}
-    vms = [VmStatus(**{key: value for key, value in vm.items() if key in known}) for vm in status["vms"]]
+    vms = [VmStatus(**{key: value for key, value in vm.items() if key in known}) for vm in entries]
     # On the controller, the result has Ansible's own list type, which asdict cannot copy.
     vms = [replace(vm, fencing=[*vm.fencing]) for vm in vms]
     # A front-end that cannot query any BMC cannot fence with them either.

@@ -8,7 +8,9 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Any
 
+from ..._punctuation import end_sentence, make_printable
 from ..model import PARTS
+from ..vm_protection import DOWN, PROTECTED, VmStatus, abridge, summarize_protection
 from .grouping import group_problems
 
 MARKS = {"fatal": "!!", "warning": "!", "advice": "-"}
@@ -26,7 +28,9 @@ def health_lines(verdict: Mapping[str, Any]) -> list[str]:
 def cloud_lines(verdict: Mapping[str, Any]) -> list[str]:
     """Format a cloud's health: summary, host and server tables, problems with next steps, and service URLs."""
     lines = [str(verdict["sentence"])]
+    lines += (f"{work['sentence']} {work['next_step']}" for work in verdict["planned"])
     lines += protection_lines(verdict)
+    lines += verdict["room"]["lines"] if verdict["room"] else ()
     lines += format_table([_host_row(host) for host in verdict["machines"]])
     zone = verdict["zone"] or {}
     lines += format_table([_row(server, zone.get("zone_id") is not None) for server in zone.get("servers") or []])
@@ -44,6 +48,22 @@ def protection_lines(verdict: Mapping[str, Any]) -> list[str]:
     protection, backups = verdict.get("protection"), verdict.get("backups")
     parts = (protection if protection and protection["total"] else None, backups, verdict.get("gateways"))
     return [*(str(part["sentence"]) for part in parts if part), *verdict.get("not_set_up", {}).values()]
+
+
+def vm_lines(vms: Sequence[VmStatus], mode: str, problems: Sequence[str]) -> list[str]:
+    """Format the HA manager's status: the summary, a row for each reason why VMs are not protected, and problems."""
+    groups: dict[tuple[str, str, str], list[str]] = {}
+    for vm in sorted(vms, key=lambda vm: vm.state != DOWN):
+        if vm.state != PROTECTED:
+            groups.setdefault((vm.state, vm.reason, vm.remedy), []).append(str(vm))
+    rows = [("STATE", "COUNT", "VMS, REASON AND REMEDY")] if groups else []
+    for (state, reason, remedy), names in groups.items():
+        rows.append((state, str(len(names)), abridge(names)))
+        rows += [("", "", end_sentence(f"{'It' if len(names) == 1 else 'Each'} {reason}")), ("", "", remedy)]
+    lines = [summarize_protection(vms), f"Mode: {mode}"]
+    lines += ["", *(f"{state:<11}  {count:>5}  {text}" for state, count, text in rows)] if rows else []
+    lines += ["", *map(end_sentence, problems)] if problems else []
+    return [make_printable(line) for line in lines]
 
 
 def _host_row(host: Mapping[str, Any]) -> dict[str, str]:

@@ -89,6 +89,8 @@ def test_events_include_every_program_that_kills_oned():
 
 
 KILL = {"SYSLOG_IDENTIFIER": "nebula-oned"}
+MAINTAIN = {"SYSLOG_IDENTIFIER": "nebula-maintain", "MESSAGE": "The maintenance of fe2 has begun"}
+RESTORE = {"SYSLOG_IDENTIFIER": "nebula-restore", "MESSAGE": "Restored backup 12 of VM web as VM 9"}
 BOOT = {"MESSAGE_ID": events.BOOTED}
 FAILURE = {"UNIT": "opennebula.service", "MESSAGE_ID": events.UNIT_FAILED}
 
@@ -100,6 +102,10 @@ FAILURE = {"UNIT": "opennebula.service", "MESSAGE_ID": events.UNIT_FAILED}
         ({**KILL, "_UID": "9869"}, ["oned"]),
         ({**BOOT, "_PID": "1"}, ["host"]),
         ({**FAILURE, "_PID": "1"}, ["opennebula"]),
+        ({**MAINTAIN, "_UID": "0"}, ["maintain"]),
+        ({**RESTORE, "_UID": "0"}, ["restore"]),
+        *(({**claim, "_UID": "9869"}, []) for claim in (MAINTAIN, RESTORE)),
+        *(({**claim, "_UID": "0", "MESSAGE": "FAILED SU"}, []) for claim in (MAINTAIN, RESTORE)),
         *((claim, []) for claim in (KILL, BOOT, FAILURE, {"UNIT": "nebula-fence.service"})),
         ({**KILL, "_UID": "0", "MESSAGE": "FAILED SU"}, []),
         *(({**claim, "_SYSTEMD_UNIT": "nebula-acme.service"}, ["acme"]) for claim in (BOOT, FAILURE)),
@@ -120,6 +126,22 @@ def test_only_trusted_fields_make_an_event(fields, sources, monkeypatch):
     monkeypatch.setattr(events, "output", journalctl)
     monkeypatch.setattr(events.pwd, "getpwnam", {"oneadmin": mock.Mock(pw_uid=9869)}.__getitem__)
     assert [one["source"] for one in events.read_journal(float("inf"))["events"]] == sources
+
+
+def test_history_shows_migrations_and_restores_of_the_period():
+    # The node of each record, and the action that ended it: migrations, a power-off, a restore, and none yet.
+    records = [("a", 2), ("b", 2), ("c", 1), ("a", 19), ("a", 60), ("a", 0)]
+    text = "".join(
+        f"<HISTORY><OID>5</OID><SEQ>{seq}</SEQ><HOSTNAME>{node}</HOSTNAME><STIME>{100 * seq}</STIME>"
+        f"<ACTION>{action}</ACTION><VM><NAME>web</NAME></VM></HISTORY>"
+        for seq, (node, action) in enumerate(records)
+    )
+    found = events.parse_history(f"<HISTORY_RECORDS>{text}</HISTORY_RECORDS>", 150)
+    assert [(one["time"], one["message"]) for one in found] == [
+        (200, "Live migration of web (5) from b to c began"),
+        (300, "Migration of web (5) from c to a began"),
+        (500, "Restoring the disks of web (5) in place"),
+    ]
 
 
 def test_report_is_private_and_overwrites_nothing(responses, tmp_path):

@@ -48,7 +48,7 @@ def build_usage(hosts: Mapping[str, Sequence[tuple[float, float, str]]]) -> dict
             osd = {"id": number, "name": f"osd.{number}", "type": "osd", "device_class": kind, "reweight": 1}
             nodes.append({**osd, "crush_weight": size, "kb": int(size * 2**30), "kb_used": int(size * fill * 2**30)})
     steps = [{"op": "take", "item_name": "default"}, {"op": "chooseleaf_firstn", "type": "host"}, {"op": "emit"}]
-    pools = [{"pool": 1, "size": 3, "crush_rule": 0}]
+    pools = [{"pool": 1, "pool_name": "one", "size": 3, "crush_rule": 0}]
     return {
         "osd dump": {"backfillfull_ratio": 0.9, "full_ratio": 0.95, "pools": pools},
         "osd crush rule dump": [{"rule_id": 0, "steps": steps}],

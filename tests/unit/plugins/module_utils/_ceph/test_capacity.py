@@ -106,3 +106,21 @@ def test_random_cluster_never_gains_more_than_the_failed_disk_held() -> None:
         assert len(losses) == sum(len(disks) for disks in hosts if len(hosts) > 3 or len(disks) > 1)
         for loss in losses:
             assert -1 < loss.fill * loss.fullest.size - loss.fullest.used <= loss.lost.used * 1.001
+
+
+def predict_room(*hosts: list[tuple[float, float, str]]) -> set[float]:
+    """Return the pools' room, as multiples of the first disk's size."""
+    *maps, usage = build(*hosts).values()
+    disks = capacity.parse_disks(usage)
+    maps[2]["pools"][0]["stats"]["bytes_used"] = 1024 * sum(disk.used for disk in disks)
+    return {round(room / 1024 / disks[0].size, 2) for room in capacity.predict_room(disks, *maps).values()}
+
+
+def test_three_hosts_need_no_room_to_restore_the_replicas_of_one() -> None:
+    assert predict_room(*[[HALF, HALF]] * 3) == set()
+
+
+@pytest.mark.parametrize(("hosts", "fill", "room"), [(4, 0.3, 0.5), (4, 0.7, 0), (7, 0.3, 1.1)])
+def test_room_is_what_the_other_hosts_hold_below_the_backfill_limit(hosts: int, fill: float, room: float) -> None:
+    """That is (0.9 * (hosts - 1) - fill * hosts) / 3 disks."""
+    assert predict_room(*[[(4, fill, "ssd")]] * hosts) == {room}

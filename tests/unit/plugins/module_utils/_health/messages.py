@@ -35,7 +35,7 @@ def assert_well_formed(health: Mapping[str, Any], lines: Sequence[str], host_key
         assert (problem[host_key] or "") in message or problem["code"] in NOT_ABOUT_THE_HOST
         own = "\n     ".join((message, *problem.get("measures", ()), step))
         shown = f"Effect: {message}" if "effect_of" in problem else own
-        assert f" {shown} [{problem['code']}]" in "\n".join(lines)
+        assert (f" {shown} [{problem['code']}]" in "\n".join(lines)) == ("planned" not in problem)
 
 
 def list_unused_steps(catalog: Mapping[str, Kind], problems: Sequence[Mapping[str, Any]]) -> list[tuple[str, str]]:

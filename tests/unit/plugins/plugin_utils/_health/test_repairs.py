@@ -10,7 +10,7 @@ def problem(code: str) -> dict[str, str]:
 
 def test_repair_plan_separates_automatic_from_manual_repairs() -> None:
     found = {"sentence": "The cloud is degraded.", "problems": [problem("disk_full"), problem("record_skipped")]}
-    assert repair_lines(found) == [
+    assert repair_lines({**found, "planned": []}) == [
         "The cloud is degraded.",
         "",
         "Problems that this playbook repairs:",
@@ -23,4 +23,6 @@ def test_repair_plan_separates_automatic_from_manual_repairs() -> None:
 
 
 def test_healthy_cloud_has_no_repair_plan() -> None:
-    assert repair_lines({"sentence": "The cloud is healthy.", "problems": []}) == ["The cloud is healthy."]
+    assert repair_lines({"sentence": "The cloud is healthy.", "problems": [], "planned": []}) == [
+        "The cloud is healthy."
+    ]

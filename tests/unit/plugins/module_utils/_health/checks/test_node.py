@@ -213,9 +213,11 @@ def test_hosts_probe_fails_without_credentials_or_oned(auth: str, tmp_path: Path
 def test_hosts_probe_resolves_only_names_outside_the_inventory(auth: str) -> None:
     with Pools(nodes=[Node(0, "192.0.2.1", hostname="node1"), Node(1, "192.0.2.2")]) as oned:
         oned.sessions = {Path(auth).read_text().strip()}
+        oned._zone_info = lambda *_: "<ZONE><TEMPLATE><NEBULA_HA_PAUSED>operator 1</NEBULA_HA_PAUSED></TEMPLATE></ZONE>"
         frontend = {"address": LOOPBACK, "port": oned.port, "auth_file": auth}
         given = {**dict.fromkeys(spec()), "settings": {}, "timeout": 30, "frontend": frontend, "names": ["192.0.2.2"]}
         result = checks.probes(given)["hosts"][0]()
+    assert result["planned"] == {"maintenance": "", "pause": "operator 1"}
     assert [(one["hostname"], list(one["addresses"])) for one in result["records"]] == [
         ("node1", ["192.0.2.1"]),
         ("", []),

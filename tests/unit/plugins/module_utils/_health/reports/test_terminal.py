@@ -78,7 +78,7 @@ def test_health_table_rejects_input_that_is_not_a_health_result() -> None:
 
 def test_text_report_lists_hosts_problems_and_urls() -> None:
     lines = health_table(degraded_cloud())
-    assert lines[2:6] == [
+    assert lines[3:7] == [
         "  HOST    ROLES           ADDRESS   HEALTH   STATUS",
         "  fe1     web, front-end  10.0.0.1  healthy  serves the web UI, leader",
         "  fe2     web, front-end  10.0.0.2  healthy  serves the web UI, follower",
