@@ -1,5 +1,9 @@
 ---
 minor_changes:
+  - health - the report and ``nebula-ha status`` state the room for new VMs while any one node may fail, and when storage will be full.
+  - >-
+    health - a host in maintenance or a paused HA gets one line instead of the problems that it explains. ``nebula-ha events`` shows
+    maintenance, migrations and restores.
   - cli - ``nebula-ha top`` ranks the VMs by CPU, memory, disk I/O, network and space.
   - >-
     monitoring - the status page begins with the verdict, the room for new VMs and the busiest VMs. Its graphs show the peaks of

@@ -65,7 +65,8 @@ RETURN:
     description:
       - A dictionary with the keys state, sentence, web, api, reads, flow, gate, address, leader, holder, package, bare
         (front-ends responded, but none has OpenNebula installed), machines (each with its parts), zone, problems (each
-        with code, severity, machine, sentence, any measures and next_step), codes, protection (of the VMs; null if unknown),
+        with code, severity, machine, sentence, any measures and next_step), codes, headline, planned, room,
+        protection (of the VMs; null if unknown),
         gateways (their host and networks, or null),
         backups (null if disabled or unknown), not_set_up (a message each for backups and alerts, if they are off) and
         may_settle (whether waiting after a deployment can help).
