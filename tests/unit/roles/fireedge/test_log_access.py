@@ -13,7 +13,8 @@ const http = require('http')
 const server = http.createServer(({ url, headers }, response) => {
   const info = url.includes('/vm/info/')
   const status = !headers.cookie ? 401 : info && !url.endsWith('/7') ? 404 : 200
-  response.writeHead(status).end(JSON.stringify({ data: info && status === 200 ? { VM: { ID: '7' } } : 'text' }))
+  const VM = { ID: '7', ...(headers.cookie === 'viewer' && { NEBULA_HA_REDACTED: 'YES' }) }
+  response.writeHead(status).end(JSON.stringify({ data: info && status === 200 ? { VM } : 'text' }))
 })
 server.listen(0, '127.0.0.1', async () => {
   const statuses = []
@@ -28,6 +29,7 @@ server.listen(0, '127.0.0.1', async () => {
 EXPECTED = {
     ("/fireedge/api/vm/7/logs?zone=0", "session"): 200,
     ("/fireedge/api/vm/7/logs", ""): 401,
+    ("/fireedge/api/vm/7/logs", "viewer"): 403,
     ("/fireedge/api/vm/8/logs", "session"): 403,
     ("/fireedge/api/VM/8/Logs/", "session"): 403,
     ("/fireedge/api/vm/%38/logs", "session"): 400,
