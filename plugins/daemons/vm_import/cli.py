@@ -22,11 +22,29 @@ from ...module_utils._punctuation import end_sentence, make_printable
 from ..lib.cloud.config import ZoneConfig
 from ..lib.cloud.system import SERVICE_USER, CloudError
 from ..lib.cloud.writer import LOCKS
-from .model import FORMATS, IDE, SATA, SCRATCH_DIR, SCSI, VIRTIO, CancelledError, InputError, Request, parse_networks
+from .model import (
+    BIOS,
+    FORMATS,
+    IDE,
+    SATA,
+    SCRATCH_DIR,
+    SCSI,
+    UEFI,
+    UEFI_WITHOUT_SECURE_BOOT,
+    VIRTIO,
+    CancelledError,
+    InputError,
+    Request,
+    parse_networks,
+)
 from .run import VmImport
 from .source import open_source
 
-CHOICES = {"firmware": ("bios", "uefi"), "disk_bus": (VIRTIO, SCSI, SATA, IDE), "format": tuple(FORMATS.values())}
+CHOICES = {
+    "firmware": (BIOS, UEFI, UEFI_WITHOUT_SECURE_BOOT),
+    "disk_bus": (VIRTIO, SCSI, SATA, IDE),
+    "format": tuple(FORMATS.values()),
+}
 
 
 def read_request(options: Mapping[str, Any]) -> Request:

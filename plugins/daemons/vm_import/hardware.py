@@ -13,7 +13,7 @@ from collections.abc import Iterator
 from dataclasses import replace
 
 from ...module_utils._opennebula.series import series_of
-from .model import IDE, SATA, SCSI, VIRTIO, Disk, Guest, InputError, Request, Windows
+from .model import BIOS, IDE, SATA, SCSI, UEFI_WITHOUT_SECURE_BOOT, VIRTIO, Disk, Guest, InputError, Request, Windows
 
 IDE_SLOTS = 4
 CONTROLLERS = {VIRTIO: "virtio-blk", SCSI: "virtio-scsi", SATA: "SATA", IDE: "IDE"}
@@ -53,8 +53,8 @@ def select_features(guest: Guest) -> dict[str, str]:
 
 def fit(guest: Guest, request: Request) -> Guest:
     """Return the guest with the hardware that it will find."""
-    uefi = request.firmware == "uefi" if request.firmware else guest.uefi
-    secure_boot = uefi and guest.secure_boot
+    uefi = request.firmware != BIOS if request.firmware else guest.uefi
+    secure_boot = uefi and guest.secure_boot and request.firmware != UEFI_WITHOUT_SECURE_BOOT
     if secure_boot and request.disk_bus == IDE:
         raise InputError("Secure Boot needs the q35 machine, which has no IDE. Use `-e import_vm_disk_bus=sata`")
     q35 = secure_boot or (guest.q35 and request.disk_bus != IDE)
@@ -104,6 +104,8 @@ def _fit_disks(guest: Guest, requested_bus: str, q35: bool) -> tuple[Disk, ...]:
 def _compare(old: Guest, new: Guest) -> Iterator[str]:
     if old.machine != new.machine:
         yield f"The machine is {new.machine} instead of {old.machine}, for {'Secure Boot' if new.q35 else 'IDE'}."
+    if old.secure_boot and not new.secure_boot:
+        yield "Secure Boot is off."
     if old.cpus == new.cpus and old.cores_per_socket != new.cores_per_socket:
         yield f"The number of cores per socket is {new.cores_per_socket} instead of {old.cores_per_socket}."
     moves: dict[str, list[str]] = {}

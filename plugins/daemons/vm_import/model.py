@@ -13,6 +13,7 @@ from dataclasses import dataclass, field
 from ..lib.cloud.system import CloudError
 
 VIRTIO, SCSI, SATA, IDE = "virtio", "scsi", "sata", "ide"
+BIOS, UEFI, UEFI_WITHOUT_SECURE_BOOT = "bios", "uefi", "uefi-no-secure-boot"
 # The formats of disks by file extension.
 FORMATS = {".qcow2": "qcow2", ".vmdk": "vmdk", ".vhdx": "vhdx", ".vhd": "vhd", ".vdi": "vdi", ".raw": "raw"}
 SCRATCH_DIR = "/var/tmp"  # noqa: S108 - the files have random names
@@ -87,6 +88,8 @@ class Guest:
     memory_mb: int = 1024
     uefi: bool = False
     secure_boot: bool = False
+    # Whether the source has put keys of the guest's own into the firmware's list of trusted signers.
+    own_boot_keys: bool = False
     variables: Disk | None = None
     q35: bool = False
     windows: Windows | None = None

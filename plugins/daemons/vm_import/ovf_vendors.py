@@ -31,6 +31,8 @@ WINDOWS = {
     Windows.VISTA: (r"win(dows)?[ _]?(server )?(vista|longhorn|7|2008)", (73, 74, 76, 77, 103, 105)),
     Windows.CURRENT: (r"win(dows|[ _]?[0-9])", (*range(111, 118), 120, 121, 122)),
 }
+# VMware's settings that add a trusted signer: https://knowledge.broadcom.com/external/article/377306
+OWN_BOOT_KEY = re.compile(r"uefi\.secureBoot\.dbDefault\.(file|value)\d+", re.IGNORECASE)
 # oVirt 4.5's BiosType: q35, UEFI and Secure Boot.
 BIOS_TYPES = {"0": (False, False, False), "1": (True, False, False), "2": (True, True, False), "3": (True, True, True)}
 
@@ -128,6 +130,7 @@ def apply(guest: Guest, system: Element, hardware: Element, left_out: list[str])
         guest = replace(guest, cores_per_socket=parse_count(cores.lstrip("0") or "1", "The cores per socket"))
     tpm = take_switch("platform:vtpm") or guest.tpm
     guest = replace(guest, uefi=uefi, secure_boot=uefi and secure, q35=q35, tpm=tpm, uuid=parse_uuid(uuid))
+    guest = replace(guest, own_boot_keys=any(OWN_BOOT_KEY.fullmatch(name) for name, value in settings.items() if value))
     # Every KVM guest has these.
     take("platform:acpi", "platform:apic", "platform:nx", "platform:pae")
     left_out += [name for name, value in settings.items() if value not in OFF]

@@ -18,7 +18,7 @@ from ...module_utils._opennebula.import_mark import MARK
 from ..lib.cloud import target
 from ..lib.cloud.model import number
 from . import hardware
-from .model import SATA, SCSI, Guest, InputError, Nic, Request
+from .model import SATA, SCSI, UEFI_WITHOUT_SECURE_BOOT, Guest, InputError, Nic, Request
 
 NO_NETWORK = "none"
 # A network's STATE: ready, or ready except for some of its VMs.
@@ -110,6 +110,13 @@ def adapt(guest: Guest, request: Request, has_variables: bool) -> Guest:
     notes = list(guest.notes)
     if guest.uefi and not has_variables:
         notes.append("The UEFI variables do not carry over, so the guest must boot from EFI/BOOT/BOOTX64.EFI.")
+    # Keys that a guest has enrolled are among its variables, so no description shows them.
+    if guest.secure_boot and not has_variables:
+        lost = "The guest's own keys for Secure Boot are lost" if guest.own_boot_keys else "Enrolled keys are lost too"
+        notes.append(
+            f"{lost}. If only they have signed its loader, kernel or drivers, import it with "
+            f"`-e import_vm_firmware={UEFI_WITHOUT_SECURE_BOOT}`."
+        )
     if guest.tpm:
         notes.append(
             "The TPM is new and empty. A disk that the old one unlocked, as with BitLocker, needs its recovery key."

@@ -28,7 +28,7 @@ import_vm_cpus: 0
 # The memory in MiB. 0 takes the source's, or 1024 for a disk file.
 import_vm_memory_mb: 0
 
-# bios or uefi, if not the source's. A disk file gets BIOS.
+# bios, uefi or uefi-no-secure-boot, if not the source's. A disk file gets BIOS.
 import_vm_firmware: ""
 
 # virtio, scsi, sata or ide for all disks, if not the source's. A disk file gets VirtIO.

@@ -42,7 +42,7 @@ argument_specs:
         type: int
         default: 0
       import_vm_firmware:
-        description: V(bios) or V(uefi), if not the source's. A disk file gets BIOS.
+        description: V(bios), V(uefi) or V(uefi-no-secure-boot), if not the source's. A disk file gets BIOS.
         type: str
         default: ""
       import_vm_disk_bus:

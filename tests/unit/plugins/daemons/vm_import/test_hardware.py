@@ -3,18 +3,21 @@
 
 import random
 import re
+from pathlib import Path
 
 import pytest
-from ansible_collections.nebula.ha.plugins.daemons.vm_import import hardware, ovf, plan
+from ansible_collections.nebula.ha.plugins.daemons.vm_import import cli, hardware, ovf, plan
 from ansible_collections.nebula.ha.plugins.daemons.vm_import.model import InputError
 
 from .samples import CONF, OVF, OVIRT, UUID, VIRTUALBOX, XCP_NG, describe, drive, item
 from .test_plan import follow, make
 from .test_run import to_xml
 
+APPLIANCE = (Path(__file__).parents[3] / "fixtures/cases/appliance-with-own-boot-keys.ovf").read_text()
 
-def build(text, **options):
-    planned = make(text, options)
+
+def build(text, has_variables=True, **options):
+    planned = make(text, options, has_variables)
     return to_xml(plan.build_template(planned, range(99), "key")), " ".join(planned.guest.notes)
 
 
@@ -208,3 +211,26 @@ def test_windows_from_vista_on_gets_the_enlightenments(system, expected):
 def test_disks_keep_their_io_threads(disks, expected):
     template = build(f"{disks}\nscsihw: virtio-scsi-single\n")[0]
     assert list(filter(None, read(template, "FEATURES/IOTHREADS"))) == expected
+
+
+@pytest.mark.parametrize("setting", ["dbDefault.value0", "dbDefault.file1"])
+def test_lost_boot_keys_are_reported_with_an_option_that_keeps_uefi(setting):
+    text = APPLIANCE.replace("dbDefault.value0", setting)
+    template, notes = build(text, False)
+    assert "own keys for Secure Boot are lost" in notes and template.findtext("OS/FIRMWARE_SECURE") == "YES"
+    firmware = cli.read_request(
+        {"source": "a", "firmware": re.findall(r"import_vm_firmware=([\w-]+)", notes)[0]}
+    ).firmware
+    template, notes = build(text, False, firmware=firmware)
+    assert read(template, "OS/FIRMWARE", "OS/FIRMWARE_SECURE") == ["UEFI", "NO"]
+    assert "Secure Boot is off" in notes and "keys" not in notes
+
+
+def test_firmware_uefi_keeps_secure_boot():
+    assert build(APPLIANCE, firmware="uefi")[0].findtext("OS/FIRMWARE_SECURE") == "YES"
+
+
+def test_enrolled_keys_are_reported_only_if_secure_boot_loses_its_variables():
+    standard = APPLIANCE.replace("dbDefault", "dbxDefault")
+    assert "Enrolled keys are lost" in build(standard, False)[1]
+    assert "keys" not in build(standard)[1] + build(APPLIANCE.replace('"true"', '"false"'), False)[1]

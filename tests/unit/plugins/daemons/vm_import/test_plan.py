@@ -28,12 +28,12 @@ def user(more=""):
     return fromstring(f"<USER><ID>5</ID><NAME>alice</NAME>{more}</USER>")
 
 
-def make(text=CONF, options=None, **documents):
+def make(text=CONF, options=None, has_variables=True, **documents):
     store = fromstring(f"<DATASTORE><ID>1</ID><TYPE>0</TYPE><DS_MAD>fs</DS_MAD>{CLUSTER}</DATASTORE>")
     cloud = plan.Cloud([store], network(), [], [], user(), fromstring("<GROUP><ID>1</ID></GROUP>"))
     request = Request("/100.conf", **{"networks": {"": "lan"}, **(options or {})})
     guest = ovf.parse(text.encode(), "", request.select) if text.startswith("<") else proxmox.parse(text, "")
-    return plan.make_plan(plan.adapt(guest, request, True), request, replace(cloud, **documents), 3)
+    return plan.make_plan(plan.adapt(guest, request, has_variables), request, replace(cloud, **documents), 3)
 
 
 def test_template_keeps_firmware_boot_order_and_mac_address():
