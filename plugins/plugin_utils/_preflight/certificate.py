@@ -24,6 +24,7 @@ from ansible_collections.nebula.ha.plugins.module_utils._health.checks.certifica
 from .cloud import Cloud
 from .findings import Finding, format_value
 from .pem import diagnose, load_with_openssl
+from .tls_client import find_rejection
 
 # File contents (bytes) or an error message (str), by path.
 Files = Mapping[str, bytes | str]
@@ -108,7 +109,7 @@ def _check_contents(certificate: bytes, key: bytes, rejected: str, now: datetime
         return f"OpenSSL cannot load it ({rejected})", fix
     if b"PRIVATE KEY-----" in certificate and load_with_openssl(certificate, certificate):
         return "it also contains a different private key, which HAProxy would use", "remove that key from the file"
-    return None
+    return find_rejection(certificate, key, now)
 
 
 def _find_own_certificate(chain: bytes, key: bytes) -> int | None:

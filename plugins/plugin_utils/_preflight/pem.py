@@ -14,17 +14,24 @@ from pathlib import Path
 _MARKER = re.compile(rb"-----(BEGIN|END) [A-Z0-9 ]+-----")
 
 
-def load_with_openssl(certificate: bytes, key: bytes) -> str:
-    """Return why OpenSSL rejects a server certificate and its key; empty if it accepts them."""
+def create_server_context(certificate: bytes, key: bytes) -> ssl.SSLContext:
+    """Return a server's context. Raise OSError if OpenSSL rejects the certificate or its key."""
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     # The ssl module reads only files. The directory has mode 0700.
     with tempfile.TemporaryDirectory() as directory:
         files = Path(directory, "certificate"), Path(directory, "key")
         files[0].write_bytes(certificate)
         files[1].write_bytes(key)
-        try:
-            ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER).load_cert_chain(*files, password=b"")
-        except OSError as error:
-            return str(getattr(error, "reason", None) or "a block is damaged").lower().replace("_", " ")
+        context.load_cert_chain(*files, password=b"")
+    return context
+
+
+def load_with_openssl(certificate: bytes, key: bytes) -> str:
+    """Return why OpenSSL rejects a server certificate and its key; empty if it accepts them."""
+    try:
+        create_server_context(certificate, key)
+    except OSError as error:
+        return str(getattr(error, "reason", None) or "a block is damaged").lower().replace("_", " ")
     return ""
 
 
