@@ -1,5 +1,15 @@
 ---
+minor_changes:
+  - init - turns monitoring on if the hosts have the memory and disk space. Without it, ``/status/`` says how to get it.
+  - test_alert - ends by saying which alerts arrived. The heartbeat is no longer mistaken for a test alert.
+  - backup, backup_copy - errors say what to do about a refused connection, a timeout, an unknown name or a changed host key.
+  - import_vm - reports lost keys for Secure Boot, which ``import_vm_firmware=uefi-no-secure-boot`` turns off.
+breaking_changes:
+  - >-
+    preflight - refuses a ``one_certificate`` that clients reject, such as one for clients only, without subject alternative
+    names, or with an expired or wrong issuer.
 bugfixes:
+  - Commands in the checkout no longer begin with a warning about DSA. Run ``make run-tools`` again.
   - >-
     patches - a live migration deleted the VM's files if its node was registered twice, or if a system datastore on shared
     storage had the driver ``ceph``, ``local`` or ``ssh``. It now fails before it begins (``same_directory``).

@@ -13,8 +13,8 @@ author:
   - Nebula HA contributors (@nebula-ha)
 description:
   - Waits until the mail server, webhook or chat service has accepted the alert, and otherwise fails with the cause.
-  - Alertmanager counts notifications only by kind, so a heartbeat or another alert sent at the same time can be
-    mistaken for the test alert. A failure of any of them fails the module.
+  - Alertmanager counts notifications only by kind, so another alert to the same receiver counts like the test alert.
+    The heartbeat would count as a webhook, and is therefore silenced until the webhook's test ends.
 extends_documentation_fragment:
   - nebula.ha.attributes.declared
 options:
@@ -57,15 +57,18 @@ seconds:
   type: float
 """
 
+import contextlib
 import socket
 import time
 import uuid
+from collections.abc import Iterator
 
 from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.nebula.ha.plugins.module_utils._monitoring.alertmanager import (
     Alertmanager,
     AlertmanagerError,
     find_last_failure,
+    format_time,
 )
 from ansible_collections.nebula.ha.plugins.module_utils._monitoring.settings import ALERTMANAGER_PORT
 
@@ -74,8 +77,30 @@ INTEGRATIONS = ["email", "webhook", "slack", "discord", "telegram", "msteams", "
 POLL_S = 0.5
 
 
+@contextlib.contextmanager
+def _silence_heartbeat(server: Alertmanager, timeout: float) -> Iterator[None]:
+    """Use a silence of its own, because the front-ends share silences and end their tests at different times."""
+    matchers = [{"name": "alertname", "value": "NebulaHeartbeat", "isRegex": False, "isEqual": True}]
+    comment, now = f"Test alert {uuid.uuid4().hex}", time.time()
+    times = {"startsAt": format_time(now), "endsAt": format_time(now + timeout + 1)}
+    server.write_silence({"matchers": matchers, "comment": comment, **times})
+    try:
+        yield
+    finally:
+        # Otherwise it expires.
+        with contextlib.suppress(AlertmanagerError):
+            for silence in server.find_silences(matchers):
+                if silence["comment"] == comment:
+                    server.write_silence({**silence, "endsAt": format_time(time.time() + 2)})
+
+
 def deliver(server: Alertmanager, cloud: str, integrations: list[str], timeout: float) -> float:
     """Send the alert, and return the seconds until every integration has accepted a notification."""
+    with _silence_heartbeat(server, timeout) if "webhook" in integrations else contextlib.nullcontext():
+        return _send(server, cloud, integrations, timeout)
+
+
+def _send(server: Alertmanager, cloud: str, integrations: list[str], timeout: float) -> float:
     began = time.monotonic()
     sent_before, failed_before = server.count_requests()
     host = socket.gethostname()

@@ -19,3 +19,14 @@
     msg: No alert was sent, because no front-end is reachable.
   when: ansible_play_hosts_all | map('extract', hostvars, '__test_alert_result') | reject('unreachable') | list | length == 0
   run_once: true
+
+- name: Report the delivery
+  ansible.builtin.debug:
+    msg: >-
+      The test alerts from {{ __test_alert_senders | join(', ') }} arrived:
+      {{ __test_alert_receivers | join(' and ') }} accepted them.{{
+      ' Unreachable, and not tested: ' ~ __test_alert_skipped | join(', ') ~ '.' if __test_alert_skipped else '' }}
+  when:
+    - __test_alert_senders | length > 0
+    - ansible_play_hosts_all is subset ansible_play_hosts
+  run_once: true

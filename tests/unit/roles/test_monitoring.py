@@ -3,6 +3,8 @@
 
 import json
 
+import pytest
+
 from .simulated_hosts import run_play
 
 PLAY = """
@@ -39,3 +41,26 @@ def test_exporter_calls_the_web_hosts_sunstones(tmp_path):
         tmp_path, play, hosts, {"all": {}}, f"--inventory={tmp_path}/web.ini", one_alert_webhook="https://example.org/"
     )
     assert json.loads(calls[-1][2]["data"][1:])["hosts"]["fe1"]["groups"] == ["sunstones", "frontends"]
+
+
+@pytest.mark.parametrize(
+    ("results", "status", "ending"),
+    [
+        ({}, 0, "The test alerts from fe1, fe2 arrived: the mail server and the webhook accepted them.\n"),
+        (
+            {"fe1": {"down": True}},
+            0,
+            "fe2 arrived: the mail server and the webhook accepted them. Unreachable, and not",
+        ),
+        ({"fe2": {"alert_test": [{"failed": True, "msg": "Sending by email failed"}]}}, 2, ""),
+        ({"all": {"alert_test": [{"changed": True}]}}, 0, ""),
+    ],
+    ids=["accepted", "one is down", "one is rejected", "check mode"],
+)
+def test_alerts_are_reported_as_arrived_only_if_all_were_accepted(tmp_path, results, status, ending):
+    variables = {"one_alert_email": "ops@example.org", "one_smtp_server": "mail", "one_alert_webhook": "https://a.org/"}
+    hosts = {"fe1": {"one_address": "10.0.0.1"}, "fe2": {"one_address": "10.0.0.2"}}
+    results = {"all": {"alert_test": [{"seconds": 11}]}, **results}
+    run_play(tmp_path, "- import_playbook: nebula.ha.test_alert", hosts, results, status=status, **variables)
+    output = (tmp_path / "output").read_text()
+    assert ending in output and ("arrived" in output) == bool(ending)

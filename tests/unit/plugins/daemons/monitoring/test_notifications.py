@@ -228,6 +228,23 @@ def test_alertmanager_silence_for_a_cloud_shutdown_does_not_mute_the_test_alert(
     assert [subject.startswith("[One] Test alert from ") for subject in subjects(cloud, 1)] == [True]
 
 
+def test_heartbeat_does_not_count_as_the_test_alert_and_resumes_afterwards(start, monkeypatch):
+    """The webhook gets no test alert, and a heartbeat becomes due while the test waits."""
+    cloud = start()
+    send, heartbeat = cloud.api.send_alert, {"alertname": "NebulaHeartbeat", "cloud": "One"}
+    monkeypatch.setattr(cloud.api, "send_alert", lambda *_alert: send(heartbeat, {}, time.time() + 600))
+    with pytest.raises(AlertmanagerError, match="Nothing was sent by webhook"):
+        alert_test.deliver(cloud.api, "One", ["webhook"], 5)
+    assert wait_for(lambda: [path for path, *_rest in cloud.hooks], bool, TIMEOUT_S) == ["/beat"]
+
+
+def test_heartbeat_resumes_as_soon_as_the_test_alert_is_accepted(start):
+    cloud = start()
+    alert_test.deliver(cloud.api, "One", ["webhook"], 600)
+    cloud.api.send_alert({"alertname": "NebulaHeartbeat", "cloud": "One"}, {}, time.time() + 600)
+    assert wait_for(lambda: "/beat" in [path for path, *_rest in cloud.hooks], bool, TIMEOUT_S)
+
+
 @pytest.mark.parametrize(
     ("wrong", "kind", "cause"),
     [({"password": "wrong-password"}, "email", "535"), ({"path": "/broken/token123"}, "webhook", "400")],
