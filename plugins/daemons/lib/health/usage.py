@@ -10,7 +10,6 @@ The others count bytes and requests since QEMU's start, although `onevm show` ta
 
 from __future__ import annotations
 
-import math
 import re
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Mapping, Sequence
@@ -112,8 +111,9 @@ def compute_usage(pool: str, monitoring: str, period: float) -> list[Usage]:
 
 
 def _parse(element: ElementTree.Element, name: str) -> float:
+    """Read a number. A VM's owner has some influence on these, through the template and the guest agent."""
     value = float(element.findtext(name, ""))
-    if not 0 <= value < math.inf:
+    if not 0 <= value <= 2**64:
         raise ValueError(name)
     return value
 
@@ -147,8 +147,12 @@ def _summarize(records: Sequence[Record]) -> dict[str, float | None]:
 
 def _add_disks(vm: ElementTree.Element) -> int:
     """Return the size of a VM's disks. OpenNebula measures the written part rarely, and not of persistent images."""
-    disks = (disk for disk in vm.iterfind("TEMPLATE/DISK") if not disk.findtext("TYPE", "").endswith("CDROM"))
-    return MIB * sum(int(size) for disk in disks if (size := disk.findtext("SIZE", "")).isdecimal())
+    total = 0
+    for disk in vm.iterfind("TEMPLATE/DISK"):
+        if not disk.findtext("TYPE", "").endswith("CDROM"):
+            with suppress(ValueError):
+                total += int(_parse(disk, "SIZE")) * MIB
+    return total
 
 
 def rank(vms: Iterable[Usage], measure: Measure) -> list[Usage]:

@@ -49,12 +49,17 @@ def test_values_have_the_units_of_their_keys():
         pytest.param({25: 9000, 30: 9300, 60: 9600, 90: 9900}, 10, id="disks' sizes first"),
         pytest.param({0: 9000, 30: 5}, None, id="just restarted"),
         pytest.param({0: 9000}, None, id="new leader"),
-        pytest.param({0: 9000, 30: "nan", 60: "inf", 90: "x"}, None, id="no numbers"),
+        pytest.param({0: 9000, 30: "nan", 60: "inf", 90: "1e308"}, None, id="no numbers"),
     ],
 )
 def test_rate_ignores_resets_and_repeated_records(written, rate):
     values = {at: PAUSED if count is None else {"DISKWRBYTES": count} for at, count in written.items()}
     assert compute(*(format_record(7, at, **own) for at, own in values.items()))["written_bytes_per_s"] == rate
+
+
+@pytest.mark.parametrize("size", ["", "x", -1, "9" * 400])
+def test_disk_with_an_impossible_size_is_not_counted(size):
+    assert compute(mib=size)["space_bytes"] == 0
 
 
 def test_stopped_vm_uses_only_space():
