@@ -15,6 +15,7 @@ from collections.abc import Mapping, Sequence
 from html import escape
 from typing import Any
 
+from ..checks.room import format_size
 from ..model import PARTS
 from ..problems import counted
 from .diagram import render_diagram
@@ -24,7 +25,6 @@ from .terminal import protection_lines
 POLICY = "default-src 'none'; style-src 'unsafe-inline'; img-src data:"
 # The faults and hosts that are shown without a click.
 SHOWN_FAULTS, SHOWN_HOSTS = 3, 12
-GIB = 2**30
 STYLE = """
 :root{color-scheme:light dark;--page:#f3f6fa;--paper:#fff;--edge:#dbe2ea;--ink:#15202b;--dim:#566779;--link:#1d4f91;
 --healthy:#17803f;--degraded:#a86400;--down:#c02b2b;--unknown:#6c7a88}
@@ -147,26 +147,20 @@ def _room(room: Mapping[str, Any] | None) -> str:
     tiles = []
     if room["memory"] is not None:
         tiles += [
-            ("Memory", _format_size(room["memory"]), "even if a node fails"),
+            ("Memory", format_size(room["memory"]), "even if a node fails"),
             ("CPU", f"{room['cpu']:g}", "even if a node fails"),
-            ("Largest VM", _format_size(room["largest_vm"]), "that is protected"),
+            ("Largest VM", format_size(room["largest_vm"]), "that is protected"),
         ]
     for one in room["storage"]:
         days = one["full_in_days"]
-        note = "free" if days is None else f"full in about {counted(days, 'day')}"
-        tiles.append((one["name"][0].upper() + one["name"][1:], _format_size(one["free"]), note))
+        note = "free" if days is None else f"free, and full in {counted(days, 'day')}"
+        tiles.append((one["name"][0].upper() + one["name"][1:], format_size(one["free"]), note))
     cards = "".join(
         f'<div class="card"><h3>{escape(title)}</h3><b>{value}</b><span class="dim">{note}</span></div>'
         for title, value, note in tiles
     )
     sentence = f'<p class="dim">{escape(room["sentence"])}</p>'
     return f'<h2>Room for new VMs</h2><div class="cards tiles">{cards}</div>{sentence}'
-
-
-def _format_size(size: int) -> str:
-    """Round down, so that what is shown fits."""
-    unit, name = (1024 * GIB, "TiB") if size >= 1024 * GIB else (GIB, "GiB")
-    return f"{10 * size // unit / 10:g} {name}"
 
 
 def _package(health: Mapping[str, Any]) -> str:
