@@ -1,6 +1,7 @@
 """The cloud from `init` has monitoring, and admits that nobody gets its alerts."""
 
 import http.client
+import re
 import ssl
 from contextlib import closing
 
@@ -16,7 +17,8 @@ def test_status_page_asks_for_a_login(operator: Operator, site: Site) -> None:
 
 
 def test_status_says_that_alerts_are_not_set_up(site: Site) -> None:
-    assert "Alerts are not set up" in site.shell(site.leader().name, "nebula-ha status || [ $? -le 3 ]", 180)
+    status = site.shell(site.leader().name, "nebula-ha status || [ $? -le 3 ]", 180)
+    assert re.search(r"^Alerts +not set up", status, re.MULTILINE), status
 
 
 def test_test_alert_claims_no_delivery_without_a_receiver(operator: Operator) -> None:
