@@ -24,7 +24,7 @@ STYLE = """
 white-space:nowrap;background:linear-gradient(90deg,#3b82f62e var(--share),transparent 0)}
 .rank bdi{overflow:hidden;text-overflow:ellipsis}.rank .dim{flex:1 0 4rem}
 .rank b{margin-left:auto;font-weight:600;font-variant-numeric:tabular-nums}
-#vms b{font-weight:400;white-space:nowrap}
+#vms{overflow-x:auto}#vms b{font-weight:400;white-space:nowrap}#vms :is(td,th):nth-child(-n+2){min-width:7rem}
 #periods{margin:.75rem 0 .25rem;display:flex;gap:.6rem;font-size:.85rem}
 #periods label{cursor:pointer;white-space:nowrap}
 #graphs{margin-bottom:1.25rem}#graphs .card div{position:relative;height:12.5rem}
