@@ -172,7 +172,7 @@ def _fail(message: str) -> int:
 
 def _run(options: argparse.Namespace) -> int:
     """Import the subcommands and run one. The imports are late, because each completion runs --help."""
-    if options.command == "status":
+    if options.command in ("status", "top"):
         # On a busy host, the imports would wait for a CPU four times as long as they run.
         with contextlib.suppress(PermissionError):
             os.nice(STATUS_NICE)

@@ -30,7 +30,7 @@ def responses(monkeypatch, tmp_path):
 
 @pytest.mark.usefixtures("responses")
 @pytest.mark.parametrize(("command", "increments"), [("status", [-5]), ("events", [])])
-def test_only_status_tries_to_raise_its_priority(command, increments, capsys):
+def test_status_tries_to_raise_its_priority_and_events_does_not(command, increments, capsys):
     cli.main([command, "--json"])
     assert json.loads(capsys.readouterr().out)
     assert [call.args[0] for call in cli.os.nice.call_args_list] == increments

@@ -4,6 +4,7 @@
 import json
 import threading
 from types import SimpleNamespace
+from unittest.mock import Mock
 
 import pytest
 from ansible_collections.nebula.ha.plugins.daemons.command import cli, top
@@ -112,6 +113,7 @@ def zone(monkeypatch, tmp_path):
     monkeypatch.setattr(top, "Client", connect)
     monkeypatch.setattr(usage, "MONITORD_CONF", tmp_path / "monitord.conf")
     monkeypatch.setattr(cli.os, "geteuid", lambda: 0)
+    monkeypatch.setattr(cli.os, "nice", Mock())
     yield zone
     ended.set()
 
@@ -147,6 +149,12 @@ def test_zone_without_a_leader_is_reported(zone, capsys):
     zone.states = dict.fromkeys(("fe1", "fe2", "fe3"), top.ServerState.CANDIDATE)
     assert cli.main(["top"]) == cli.FAILED
     assert "no leader responds" in capsys.readouterr().err
+
+
+@pytest.mark.usefixtures("zone")
+def test_top_raises_its_priority_because_it_serves_busy_hosts():
+    cli.main(["top"])
+    cli.os.nice.assert_called_once_with(cli.STATUS_NICE)
 
 
 def test_every_measure_can_be_selected():
