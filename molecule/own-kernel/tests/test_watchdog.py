@@ -84,6 +84,12 @@ def test_watchdog_does_not_reset_the_node_when_its_agent_is_stopped(site):
 
 
 @pytest.mark.usefixtures("undisturbed")
+def test_watchdog_does_not_reset_the_node_when_its_agent_is_killed_just_before_its_stop(site):
+    site.shell(NODE, f"systemctl kill --signal=KILL {trial.AGENT}; systemctl stop {trial.AGENT}", 120)
+    assert_survives(site, WATCHDOG_S + 2)
+
+
+@pytest.mark.usefixtures("undisturbed")
 def test_watchdog_does_not_reset_the_node_when_all_ha_managers_are_stopped(site):
     frontends = [host.name for host in site.lab.of("frontends")]
     try:

@@ -175,7 +175,9 @@ class World:
 
     def _run_programs(self, host):
         if host.id in self.cloud.hosts:
-            if not (host.agent and host.agent.is_alive()) and "agent" not in host.faults:
+            # The unit starts a killed agent again even if it is being stopped.
+            if not (host.agent and host.agent.is_alive()) and (host.device.deadline or "agent" not in host.faults):
+                host.faults.pop("agent", None)
                 host.agent = Agent(self, host)
             if host.agent and host.agent.is_alive():
                 host.agent.tick()

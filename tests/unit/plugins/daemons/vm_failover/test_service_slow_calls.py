@@ -188,7 +188,7 @@ def test_blocklisting_does_not_overwrite_an_operators_confirmation(start):
 
 @pytest.mark.parametrize(
     "function",
-    [POWER_OFF, (node_steps, "power_on"), (Shell, "disconnect"), (witnesses, "ask"), FIND_ADDRESSES],
+    [POWER_OFF, (node_steps, "switch"), (Shell, "disconnect"), (witnesses, "ask"), FIND_ADDRESSES],
     ids=lambda function: function[1],
 )
 def test_crashed_vm_restarts_while_a_call_for_another_node_hangs(site, function):

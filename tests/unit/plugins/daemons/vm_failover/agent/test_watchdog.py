@@ -156,6 +156,15 @@ def test_agent_in_a_crash_loop_does_not_feed_the_watchdog(site):
     site.until(lambda: site.mark)
 
 
+@pytest.mark.parametrize("delay", [0, 2], ids=["before the stop", "during the stop"])
+def test_agent_that_crashes_as_it_is_stopped_does_not_get_its_node_reset(site, delay):
+    site.inject("agent")
+    site.run(delay)
+    site.inject("agent crash")
+    site.run(30)
+    assert site.node.boots == 0
+
+
 def test_agent_that_lost_its_state_file_does_not_feed_the_watchdog_under_the_old_lease(site):
     order = site.orders["node1"]
     site.inject("agent crash")
