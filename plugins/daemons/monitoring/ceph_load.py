@@ -41,7 +41,7 @@ def probe_ceph_load(last: Mapping[str, Any], root: Path = Path("/")) -> dict[str
 def add_loads(results: Iterable[Mapping[str, Any]]) -> dict[str, tuple[float, float]]:
     """Return the cluster's requests per second and their mean latency in seconds, by operation."""
     rates = [result["rates"] for result in results if result.get("rates")]
-    found = {}
+    found: dict[str, tuple[float, float]] = {}
     for operation in COUNTERS:
         if own := [one[operation] for one in rates if operation in one]:
             requests, waited = map(sum, zip(*own, strict=True))

@@ -128,7 +128,7 @@ def select_lines(lines: Lines, times: range) -> list[dict[str, Any]]:
     shown = names if len(names) <= SHOWN_LINES else names[: SHOWN_LINES - 1]
     found: list[dict[str, Any]] = [{"label": name, "data": list(map(lines[name].get, times))} for name in sorted(shown)]
     if rest := {name: lines[name] for name in names[len(shown) :]}:
-        values, sources = zip(*((_rank_at(rest, at) or [(None, "")])[0] for at in times), strict=True)
+        values, sources = zip(*(next(iter(_rank_at(rest, at)), (None, "")) for at in times), strict=True)
         found.append({"label": OTHERS, "data": values, "sources": sources})
     return found
 

@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import time
+from collections import defaultdict
 from collections.abc import Iterable, Sequence
 from html import escape
 
@@ -86,14 +87,14 @@ def _render_vms(snapshot: Snapshot, vms: Sequence[Usage]) -> str:
     rows = [
         {
             "VM": _quote(f"{vm['name']} ({vm['id']})"),
-            "Owner": _quote(usage["owner"] if usage else "-"),
+            "Owner": _quote(usage["owner"] or "-"),
             "Node": f"<b>{escape(vm['node'])}</b>",
-            **{one.title: f"<b>{format_value(usage and one.of(usage), one.unit)}</b>" for one in MEASURES.values()},
+            **{one.title: f"<b>{format_value(one.of(usage), one.unit)}</b>" for one in MEASURES.values()},
             "Protection": f'<span class="state {styles[vm["state"]]}">{vm["state"]}</span> '
             + escape(vm["reason"] and f"It {vm['reason']}."),
         }
         for vm in sorted(running, key=lambda vm: (vm["state"] != DOWN, vm["state"] == PROTECTED))[:SHOWN_VMS]
-        for usage in [usages.get(vm["id"])]
+        for usage in [usages.get(vm["id"]) or defaultdict(lambda: None)]
     ]
     rest = f'<p class="dim">{len(running) - len(rows)} more are not shown.</p>' if len(running) > len(rows) else ""
     return page.fold("vms", f"VMs ({len(running)})", page.render_table(rows) + rest)

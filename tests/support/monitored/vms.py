@@ -9,7 +9,7 @@ import uuid
 import xml.etree.ElementTree as ET
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
-from itertools import batched, cycle
+from itertools import cycle
 from pathlib import Path
 
 from tests.support.aged.years import sql
@@ -54,11 +54,9 @@ def probe(site: Site, node: str, count: int) -> tuple[float, float, int, int]:
 def report(site: Site, numbers: Sequence[int], cpu: int) -> int:
     """Send reports on at most 100 VMs each, in turn from two nodes. Return the bytes of the largest."""
     chance, leader, sizes = random.Random(cpu), site.leader().address, []
-    for batch, host in zip(
-        batched(numbers, 100, strict=False), cycle(ET.fromstring(site.call("one.hostpool.info"))[:2])
-    ):
+    for first, host in zip(range(0, len(numbers), 100), cycle(ET.fromstring(site.call("one.hostpool.info"))[:2])):
         lines = ""
-        for number in batch:
+        for number in numbers[first : first + 100]:
             values = {"CPU": cpu, **{name: chance.getrandbits(36) for name in ("MEMORY", *COUNTERS)}}
             forecasts = {name: round(chance.uniform(0, 10**6), 2) for name in FORECASTS}
             text = "".join(f'{name}="{value}"\n' for name, value in {**values, **forecasts}.items())
