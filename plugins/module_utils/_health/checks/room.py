@@ -99,11 +99,12 @@ def _describe(cluster: Mapping[str, Any]) -> str:
         return f"No new VM is sure to be protected: it {cluster['obstacle']}."
     if not cluster["vms"]:
         return "No room is left for new VMs while any one node may fail."
-    first, largest = cluster["vms"][0], format_size(cluster["largest_vm"])
-    several = f"{first['count']} VMs of {format_size(first['memory'])}, or " if first["count"] > 1 else ""
+    first = cluster["vms"][0]
+    # One large VM may exceed the sum of small ones, each of which needs memory for its QEMU.
     return (
-        f"{format_size(cluster['memory'])} of memory ({several}{'one' if several else 'one VM'} of {largest}) and "
-        f"{cluster['cpu']:g} CPU are left while any one node may fail."
+        f"{format_size(cluster['memory'])} of memory ({counted(first['count'], 'VM')} of "
+        f"{format_size(first['memory'])}) and {cluster['cpu']:g} CPU are left while any one node may fail. "
+        f"A single VM may have {format_size(cluster['largest_vm'])}."
     )
 
 

@@ -28,7 +28,10 @@ def offering(*rooms, newcomers=NEW):
 def test_report_states_memory_cpu_and_storage():
     found = report(offering(ROOM))
     assert cloud_lines(found)[1:3] == [
-        "16.5 GiB of memory (4 VMs of 4 GiB, or one of 9 GiB) and 12.5 CPU are left while any one node may fail.",
+        (
+            "16.5 GiB of memory (4 VMs of 4 GiB) and 12.5 CPU are left while any one node may fail. "
+            "A single VM may have 9 GiB."
+        ),
         "70 GiB are left in the shared storage.",
     ]
     assert [found["room"][key] for key in ("memory", "cpu", "largest_vm")] == [16.5 * GIB, 12.5, 9 * GIB]
