@@ -14,6 +14,7 @@ from ...module_utils._placement.scheduler import ACTIVE, Guest
 from ...module_utils._punctuation import make_printable
 from ..lib import ssh
 from ..lib.attributes import OPERATOR, TIMED
+from ..lib.refusals import logging_refusal
 from . import hosts, pause, status
 from .account import Account
 from .act.network_drivers import run_job
@@ -65,8 +66,8 @@ def correct(config: Config, oned: Client, vm: int, keep: str | None) -> int:
     """Correct a VM's record and allocations as the manager does in `act` mode, and wait until they are true."""
     leader.follow(config, oned)
     steps, deadline = VmSteps(oned, Account(oned), Agents(config)), env().now() + CORRECTION_S
-    problem, rejections = "", 0
-    while env().now() < deadline and rejections < MAX_REJECTIONS:
+    problem, rejections = "", list[str]()
+    while env().now() < deadline and len(rejections) < MAX_REJECTIONS:
         state = status.read_state(config, oned)
         guest = next((one for one in (*state.guests, *state.detached) if one.id == vm), None) or vms.read_any(oned, vm)
         if guest is None:
@@ -89,13 +90,10 @@ def correct(config: Config, oned: Client, vm: int, keep: str | None) -> int:
             problem = f"It {describe_record(guest, state)}" if wrong or not step else step.message
         else:
             return _confirm(guest, state)
-        try:
+        with logging_refusal("OpenNebula rejects that", rejections.append) as refused:
             if step and steps.is_due(step, guest) and steps.execute(step, guest, fenced=False):
                 print(make_printable(step.message), flush=True)
-        except CallError as error:
-            if not error.refused:
-                raise
-            problem, rejections = f"OpenNebula rejects that: {error.failure.detail}", rejections + 1
+        problem = rejections[-1] if refused else problem
         env().sleep(CORRECTION_POLL_S)
     return _fail(f"The record of VM {vm} is not corrected. {problem}")
 

@@ -12,7 +12,7 @@ from contextlib import suppress
 from pathlib import Path
 from xml.etree import ElementTree
 
-from ....module_utils._api.client import CallError, Client, Errno
+from ....module_utils._api.client import Client
 from ....module_utils._api.vm_document import read_vm
 from ....module_utils._placement.scheduler import Guest
 from ....module_utils._placement.vm_pool import parse_network_drivers
@@ -33,12 +33,9 @@ QUOTED = 300
 
 def run_job(oned: Client, job: NetworkJob) -> dict[str, str]:
     """Carry out a job, and return each node's error, or "" for success. Return nothing if the job is outdated."""
-    try:
-        item = ElementTree.fromstring(read_vm(oned.call, job.vm))
-    except CallError as error:
-        if error.failure.errno != Errno.NO_EXISTS:
-            raise
+    if vms.read_any(oned, job.vm) is None:
         return dict.fromkeys(job.clean, "")
+    item = ElementTree.fromstring(read_vm(oned.call, job.vm))
     if last_record(vms.read(oned, job.vm)) != job.record:
         return {}
     deploy_id, origin = item.findtext("DEPLOY_ID") or f"one-{job.vm}", _find_origin(item) or job.runs_on

@@ -202,7 +202,7 @@ class DiskMonitor:
 
     def listen(self) -> None:
         """Record libvirt's events of I/O errors until libvirt stops."""
-        if not self._domains or not _libvirt_runs():
+        if not self._domains or not domains.LIBVIRT_PID.exists():
             return
         command = [*VIRSH, "event", "--event", "io-error", "--loop"]
         with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL) as virsh:
@@ -216,7 +216,7 @@ class DiskMonitor:
         began, doubted = time.monotonic(), self._find_doubted()
         script = "; ".join(f"echo @{vm}@; domblkstat one-{vm} {target}" for vm, target in doubted)
         counters = {}
-        if script and _libvirt_runs():
+        if script and domains.LIBVIRT_PID.exists():
             # No timeout: libvirtd would keep a worker for each call that is abandoned.
             counters = parse_counters(run(*VIRSH, script, timeout=None, accepted=ANY_STATUS).stdout)
         for (vm, target), disk in doubted.items():
@@ -243,8 +243,3 @@ class DiskMonitor:
         with self._lock:
             if self._errors.get((vm, disk.alias), self._counted) < self._counted:
                 del self._errors[vm, disk.alias]
-
-
-def _libvirt_runs() -> bool:
-    """Return whether libvirtd runs. A connection would start it, even if an operator has stopped it."""
-    return domains.LIBVIRT_PID.exists()

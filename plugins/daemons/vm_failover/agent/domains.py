@@ -21,6 +21,7 @@ from .protocol import Report
 from .qemu_log import Outcome, Record, conclude, previous_end
 
 LOG_DIRECTORY = Path("/var/log/libvirt/qemu")
+# Exists while libvirtd runs. A connection would start it, even if an operator has stopped it.
 LIBVIRT_PID = Path("/run/libvirtd.pid")
 # More than the log of one start, which includes QEMU's command line.
 LOG_TAIL = 65536

@@ -46,7 +46,6 @@ class Supervisor:
         self._files = dict(self._read_files())
         leaving = [vm for vm, (_version, leaves) in self._files.items() if leaves]
         self._progress = {vm: progress for vm, progress in self._progress.items() if vm in leaving}
-        # A connection would start libvirtd, even if an operator has stopped it.
         for vm in leaving if domains.LIBVIRT_PID.exists() else ():
             self._supervise(vm)
 

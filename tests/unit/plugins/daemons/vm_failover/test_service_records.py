@@ -136,6 +136,14 @@ def test_command_corrects_the_record_in_report_mode(start):
     assert (site.operate(commands.correct, 1, None), site.locate(), site.commands) == (0, "node2", CORRECTED)
 
 
+def test_command_gives_up_when_opennebula_keeps_rejecting_it(start):
+    site = start("bmc", "report")
+    site.inject("virsh", host=2)
+    site.rejecting.add("vm.action")
+    assert (site.operate(commands.correct, 1, None), len(site.calls["vm.action"])) == (1, 3)
+    assert "is not corrected. OpenNebula rejects that: Not possible" in site.log
+
+
 @pytest.mark.usefixtures("copied")
 @pytest.mark.parametrize("keep", ["node1", "node2"])
 def test_command_keeps_the_chosen_copy(site, keep):
