@@ -23,6 +23,7 @@ try:
     from cryptography import x509
     from cryptography.hazmat.primitives import hashes, serialization
     from cryptography.hazmat.primitives.asymmetric import ec, rsa
+    from cryptography.x509.oid import ExtendedKeyUsageOID
 
     HAS_CRYPTOGRAPHY = True
 except ImportError:
@@ -60,7 +61,7 @@ def build_extensions(public_key: Any, ca: x509.Certificate, names: Sequence[str]
     values = (
         x509.BasicConstraints(ca=False, path_length=None),
         x509.SubjectAlternativeName(alternatives),
-        x509.ExtendedKeyUsage([x509.ExtendedKeyUsageOID.SERVER_AUTH]),
+        x509.ExtendedKeyUsage([ExtendedKeyUsageOID.SERVER_AUTH]),
         x509.SubjectKeyIdentifier.from_public_key(public_key),
         x509.AuthorityKeyIdentifier.from_issuer_subject_key_identifier(identifier),
     )
