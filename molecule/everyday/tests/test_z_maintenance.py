@@ -43,8 +43,10 @@ def test_status_has_one_line_on_the_maintenance_and_names_a_second_fault(site, v
     assert 0 < time.time() - work["since"] < 900
     (line,) = (line for line in screen.splitlines() if "maintain" in line)
     assert f"{maintained} is in maintenance since" in line and "maintain_done=true" in line
-    assert [command for command in UNDOING if command in screen] == []
-    assert (status["protection"]["protected"], status["room"]["memory"]) == (0, 0)
+    # The remedy of an unrelated problem may name a playbook, after the warning to end the maintenance first.
+    advice = [one for one in screen.splitlines() if f"End the maintenance of {maintained} before" not in one]
+    assert [one for one in advice if any(command in one for command in UNDOING)] == []
+    assert not status["protection"]["protected"] and not status["room"]["memory"]
 
     events = site.shell(other, "nebula-ha events --since=15m")
     assert f"The maintenance of {maintained} has begun" in events
