@@ -157,7 +157,8 @@ def test_unstorable_text_is_refused(tenant):
 
 
 def test_generated_login_token_works(tenant):
-    token = tenant.api.call("one.user.login", tenant.name, "", 600, int(tenant.read("user", -1).findtext("GID")))
+    """One with an expiry cannot start a web session, which test_recipes.py checks."""
+    token = tenant.api.call("one.user.login", tenant.name, "", -1, int(tenant.read("user", -1).findtext("GID")))
     for way in WAYS:
         assert wait_for(lambda way=way: logs_in(way, tenant, f"{tenant.name}:{token}"), bool, 30)
 
