@@ -245,7 +245,7 @@ def is_enabled(view: View, machine: Host) -> bool:
 
 def _host_of(view: View, machine: Host) -> Mapping[str, Any] | None:
     """Return a node's entry in the host pool, where kvm_node_name may have given it another name."""
-    hosts = {host["name"]: host for host in read_pool(view) or ()}
+    hosts: dict[str, Mapping[str, Any]] = {host["name"]: host for host in read_pool(view) or ()}
     if named := hosts.get(machine.name) or hosts.get(machine.address):
         return named
     records = [Record(**values) for values in read_pool(view, "records") or ()]
