@@ -9,11 +9,8 @@ from pathlib import Path
 
 import pytest
 
-from tools.drop_dsa import drop_dsa
-
 ROOT = Path(__file__).resolve().parents[2]
-TOOLS = ("tools/bootstrap", "tools/drop_dsa.py", "tools/fetch_collections.py")
-FILES = (*TOOLS, "requirements.txt", "versions.yml", ".python-version")
+FILES = ("tools/bootstrap", "tools/fetch_collections.py", "requirements.txt", "versions.yml", ".python-version")
 LOCKED = "--no-deps --require-hashes --requirement requirements.txt"
 PYTHON = """#!/bin/sh
 [ "$2" = pip ] || exit 0
@@ -97,18 +94,5 @@ def test_checkout_whose_files_are_all_executable_gets_a_warning(bootstrap, tmp_p
 
 def test_ansible_starts_without_a_warning():
     command = [Path(sys.executable).with_name("ansible-playbook"), "--version"]
-    assert subprocess.run(command, capture_output=True, text=True, check=True, cwd=ROOT).stderr == ""
-
-
-@pytest.mark.parametrize("kind", ["rsa", "ecdsa", "ed25519"])
-def test_ansibles_agent_client_still_converts_other_keys(tmp_path, kind):
-    client = pytest.importorskip("ansible._internal._ssh._ssh_agent")
-    subprocess.run(["ssh-keygen", "-q", "-t", kind, "-N", "", "-f", tmp_path / "key"], check=True)
-    private, public, _fingerprint = client.key_data_into_crypto_objects((tmp_path / "key").read_bytes(), None)
-    assert kind in client.PrivateKeyMsg.from_private_key(private).type
-    assert client.PublicKeyMsg.from_public_key(public).public_key == public
-
-
-def test_client_with_an_unknown_use_of_dsa_is_left_alone():
-    source = "if True:\n    from cryptography.hazmat.dsa import DSAPublicKey\n    KEY = DSAPublicKey\n"
-    assert drop_dsa(source) == source
+    done = subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, text=True, check=True, cwd=ROOT)
+    assert done.stderr == ""
