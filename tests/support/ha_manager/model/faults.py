@@ -19,27 +19,15 @@ FOREVER = 10**6
 SETUPS = [("bmc",), ("ceph",), ("watchdog",), ("bmc", "ceph"), ("bmc", "watchdog"), ("ceph", "shared hosts")]
 SETUPS += [("bmc", "ceph", "shared hosts"), ("watchdog", "shared hosts")]
 OPTIONS = {"group": 0.2, "mitigation": 0.15, "report": 0.03}
-# "link" cuts a host off from all others, and "route" from the leader only. The last three leave it healthy.
-HOST_FAULTS = (
-    "power",
-    "link",
-    "route",
-    "hang",
-    "storage",
-    "bmc",
-    "libvirt",
-    "agent",
-    "sshd",
-    "slow",
-    "loss",
-    "slow disk",
-)
+# These leave a host healthy.
+GRAY = ("slow", "loss", "slow disk")
+# "link" cuts a host off from all others, and "route" from the leader only.
+HOST_FAULTS = ("power", "link", "route", "hang", "storage", "bmc", "libvirt", "agent", "sshd", *GRAY)
 # The ways in which a VM and its record part.
 SEPARATIONS = ("virsh", "unbegun", "recover", "undeploy")
 FAULTS = (*HOST_FAULTS, *["power", "link", "leader", "leader", "lost responses", "crash"] * 2, "root disk", "reboot")
 FAULTS += ("site", "nas", "full", "address", "key", "manager", "driver", "ssh", "agent crash", "broken", "io error")
-FAULTS += ("firewall", "leftover", "tokens")
-FAULTS += ("storage", "storage")
+FAULTS += ("firewall", "leftover", "tokens", "storage", "storage")
 # The manager takes a minute or more to react to these.
 SLOW = ("storage", "root disk", "broken", "libvirt", "loss", "slow disk")
 COMMANDS = (*SEPARATIONS, *["guest shutdown", "poweroff", "resume", "migrate", "operation", "create"] * 2, "terminate")
