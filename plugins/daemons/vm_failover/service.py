@@ -27,9 +27,8 @@ from .act.step_down import StepDown
 from .act.vm_steps import CLAIMS, VmSteps
 from .agent.protocol import Order
 from .config import Config
-from .decide.admission import select_to_close, select_to_open
 from .decide.advice import explain
-from .decide.faults import describe_fault
+from .decide.faults import describe_fault, select_to_close, select_to_open
 from .decide.fencing import manual_fencing_hint, suspects
 from .decide.head_start import HeadStarts
 from .decide.holds import ZONE
@@ -227,7 +226,8 @@ class HaManager:
         state = self._nodes.describe(replace(state, stops=stops, leases=leases, refused=refused, migrated=migrated))
         if {self._config.name, *self._config.frontends} & set(faulty):
             state = replace(state, indispensable=leader.find_indispensable(self._config, self._oned))
-        if (strays := self._strays.update(state, seen.requested, env().now())) != state.strays:
+        strays = self._strays.update(state, self._writers.list_copied(), seen.requested, env().now())
+        if strays != state.strays:
             with logging_refusal(f"Cannot set {STRAYS_ATTRIBUTE}", self._log_once):
                 pause.write_zone(self._oned, STRAYS_ATTRIBUTE, *sorted(strays))
         state = self._confirm(replace(state, strays=strays), seen)

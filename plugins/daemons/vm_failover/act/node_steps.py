@@ -158,19 +158,14 @@ class NodeSteps:
         return frozenset(name for name in self._config.bmcs if Kind.POWER_OFF in self._tasks.kinds(name))
 
     def prepare_writer_check(self, fenced_nodes: FencedNodes, guest: Guest, state: ClusterState) -> Callable[[], str]:
-        """Return a slow call that tells why a VM's disks in Ceph forbid its restart; empty if it may restart."""
+        """Return a slow call that tells which other writer forbids a VM's restart; empty if it may restart."""
         name = state.nodes_by_id[guest.node].name
         blocklisted = state.marks.get(name) == BLOCKLISTED
         # The nodes that the manager has moved the VM away from were checked then.
-        left = [
-            node
-            for record in guest.history
-            if record.user == state.account
-            if (node := state.nodes_by_id.get(record.node))
-        ]
+        left = {record.node for record in guest.history if record.user == state.account}
         # A blocklisted node may still be running, so only its blocklisted addresses are safe.
         own = self._pool.blocklisted[name] if blocklisted else self.book.seen_on([name])
-        fenced = {*own, *self.book.seen_on({node.name for node in left} - {name})}
+        fenced = {*own, *self.book.seen_on({node.name for node in state.nodes if node.id in left} - {name})}
         # If the VM had already ended, only the next record names the manager, and only a stale lock may remain.
         moves = (old for old, new in pairwise(guest.history) if (new.action, new.user) == (MIGRATE, state.account))
         ended = {old.node for old in moves if old.run_ended}
@@ -179,6 +174,9 @@ class NodeSteps:
         alive = self.book.seen_on(self.book.hosts - down) - set(self._config.virtual_ips)
 
         def check() -> str:
+            for other in writers.list_agentless(state):
+                if f"one-{guest.id}" in (env().ssh.domains(other) or ()):
+                    return f"{writers.COPIED}: {other}"
             try:
                 ceph = self._config.ceph
                 return writers.find_unexplained(ceph, guest.own_images, fenced, alive) if ceph else ""

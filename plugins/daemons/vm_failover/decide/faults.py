@@ -1,15 +1,16 @@
 # Copyright: Nebula HA contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Evaluate the reports of nodes that respond but may not do their job. No I/O."""
+"""Evaluate the reports of nodes that respond but may not do their job, and which nodes take VMs. No I/O."""
 
 from __future__ import annotations
 
 from collections.abc import Collection, Mapping
 
+from ....module_utils._placement.reservations import ALL_CPUS
 from ....module_utils._placement.scheduler import Guest, Node
 from ..agent.protocol import CEPH, SHARE, STALL_S, Report
-from .state import BLOCKLISTED, BLOCKLISTING, ClusterState
+from .state import BLOCKLISTED, BLOCKLISTING, ClusterState, Policy
 
 # Seconds of errors after which the root disk counts as dead.
 DISK_TIMEOUT_S = 30.0
@@ -106,3 +107,16 @@ def accepts_vms(node: Node, state: ClusterState, uptime: float = 0.0) -> bool:
         last = state.last_reports.get(node.name)
         return node.name not in state.closed and not (last and last.shutting_down)
     return not report.shutting_down and not report.disk_failed and report.storage.get(SHARE, uptime) >= uptime
+
+
+def select_to_close(state: ClusterState, policy: Policy, reserved: Mapping[str, str]) -> list[Node]:
+    """Return the nodes to close to OpenNebula's scheduler, which uses a node for minutes after its failure."""
+    nodes = (node for node in state.nodes if reserved[node.name] != ALL_CPUS and not (policy.reports or state.paused))
+    stopping = {name for name, report in state.reports.items() if report.shutting_down}
+    return [node for node in nodes if state.is_down(node) or node.name in stopping or describe_fault(node, state)]
+
+
+def select_to_open(state: ClusterState, closed: Collection[str]) -> list[Node]:
+    """Return the closed nodes that work again. They are opened in every mode, and during a pause."""
+    nodes = (node for node in state.nodes if node.name in closed)
+    return [node for node in nodes if accepts_vms(node, state) and not describe_fault(node, state)]

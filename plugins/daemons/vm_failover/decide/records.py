@@ -84,9 +84,11 @@ class StrayTracker:
         # When each VM was first missed, or last seen on another node.
         self._since: dict[int, float] = {}
 
-    def update(self, state: ClusterState, requested: Mapping[str, float], now: float) -> frozenset[int]:
-        """Return the strays, given those that the zone records, and the times at which the reports were requested."""
-        missed = {guest.id for guest in state.guests if _has_vanished(guest, state)}
+    def update(
+        self, state: ClusterState, copied: set[int], requested: Mapping[str, float], now: float
+    ) -> frozenset[int]:
+        """Return the strays, given those in the zone, those that libvirt has shown, and when reports were requested."""
+        missed = copied | {guest.id for guest in state.guests if _has_vanished(guest, state)}
         known = {*state.strays, *self._since, *missed}
         known -= {guest.id for guest in state.guests if guest.id in known and desired.is_confirmed(guest, state)}
         since = {vm: self._since.get(vm, now) for vm in known}

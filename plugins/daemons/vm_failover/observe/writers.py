@@ -1,7 +1,7 @@
 # Copyright: Nebula HA contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Check before a VM restarts that no other client can write to its disks in Ceph."""
+"""Check before a VM restarts that no other client can write to its disks: in Ceph, or on a node without an agent."""
 
 from __future__ import annotations
 
@@ -19,6 +19,7 @@ from ..env import env
 RECHECK_S = 10.0
 MAX_CHECKS = 16
 STARTS = (Action.MOVE, Action.RESUME)
+COPIED = "has a copy on a node whose agent does not respond"
 
 
 def find_unexplained(ceph: Ceph, images: Iterable[str], fenced: Collection[str], alive: Collection[str]) -> str:
@@ -39,6 +40,15 @@ def find_unexplained(ceph: Ceph, images: Iterable[str], fenced: Collection[str],
                         f"or if it is gone run: ceph osd blocklist add {client}"
                     )
     return ""
+
+
+def list_agentless(state: ClusterState) -> list[str]:
+    """Return the nodes that respond, but whose VMs only their libvirt can list."""
+    return [name for name in state.unaccounted if name not in state.unresponsive]
+
+
+def _needs_check(guest: Guest, state: ClusterState) -> bool:
+    return bool((state.ceph and guest.own_images) or list_agentless(state))
 
 
 @dataclass
@@ -66,15 +76,17 @@ class WriterChecks:
 
     def decide(self, state: ClusterState, decide: Callable[[ClusterState], Decision]) -> Decision:
         """Decide without the VMs whose disks have another writer, and omit the starts that wait for a check."""
-        if not state.ceph:
-            return decide(state)
         self._refresh(state)
         blocked = {vm: check.why for vm, check in self._checks.items() if check.why}
         found = decide(replace(state, blocked=blocked) if blocked else state)
         for guest in _list_candidates(found.steps, state):
             if guest.id not in self._checks and self._has_capacity():
                 self._checks[guest.id] = _Check(_identify(guest, state), env().spawn(self._prepare(guest, state)))
-        return replace(found, steps=self._omit_unchecked(found.steps))
+        return replace(found, steps=self._omit_unchecked(found.steps, state))
+
+    def list_copied(self) -> set[int]:
+        """Return the VMs that libvirt has shown on a node without an agent."""
+        return {vm for vm, check in self._checks.items() if check.why and check.why.startswith(COPIED)}
 
     def _has_capacity(self) -> bool:
         return sum(1 for check in self._checks.values() if check.call) < MAX_CHECKS
@@ -91,11 +103,11 @@ class WriterChecks:
             elif expired and self._has_capacity():
                 check.call = env().spawn(self._prepare(guests[vm], state))
 
-    def _omit_unchecked(self, steps: Sequence[Step]) -> tuple[Step, ...]:
+    def _omit_unchecked(self, steps: Sequence[Step], state: ClusterState) -> tuple[Step, ...]:
         """Omit the starts of unchecked VMs, and those of a lower priority, which must not overtake them."""
         cleared = {vm for vm, check in self._checks.items() if check.why == ""}
         starts = [step.guest for step in steps if step.guest and step.action in STARTS]
-        unchecked = {guest.id: guest.priority for guest in starts if guest.own_images and guest.id not in cleared}
+        unchecked = {one.id: one.priority for one in starts if _needs_check(one, state) and one.id not in cleared}
         first = max(unchecked.values(), default=float("-inf"))
         held = {guest.id for guest in starts if guest.id in unchecked or guest.priority < first}
         return tuple(step for step in steps if not (step.guest and step.action in STARTS and step.guest.id in held))
@@ -107,4 +119,4 @@ def _list_candidates(steps: Sequence[Step], state: ClusterState) -> list[Guest]:
     guests = [step.guest for step in steps if step.guest and step.action in STARTS]
     # A node serves until its probe has been ordered, which the checks must not delay.
     guests += [guest for node in probed if not node.serves for guest in state.guests_by_node[node.id] if guest.runs]
-    return sorted((guest for guest in guests if guest.own_images), key=lambda guest: -guest.priority)
+    return sorted((guest for guest in guests if _needs_check(guest, state)), key=lambda guest: -guest.priority)

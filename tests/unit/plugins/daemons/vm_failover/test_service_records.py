@@ -47,6 +47,7 @@ def test_stray_vm_is_not_started_while_its_node_is_silent(site, phase, new_leade
         {"unseen": lambda: True, "seen": lambda: "has a copy" in site.log, "claimed": lambda: site.commands}[phase]
     )
     site.inject("agent", host=2)
+    site.inject("sshd", host=2)
     site.cloud.set_pause("")
     site.run(2)
     if phase != "claimed":
@@ -57,6 +58,16 @@ def test_stray_vm_is_not_started_while_its_node_is_silent(site, phase, new_leade
     assert "may be running on node2" in site.down[1]
     site.repair()
     site.until(lambda: site.locate() == "node2" and not site.api.zone[STRAYS_ATTRIBUTE])
+
+
+def test_libvirt_shows_the_copy_that_no_agent_has_reported(site):
+    for kind, host in (("virsh", 2), ("agent", 2), ("power", 1)):
+        site.inject(kind, host=host)
+    site.until(lambda: "whose agent does not respond: node2" in site.waits, 30)
+    site.inject("sshd", host=2)
+    site.run(30)
+    site.repair("agent", "sshd")
+    site.until(lambda: site.locate() == "node2")
 
 
 def test_stray_vm_restarts_once_its_silent_node_is_fenced(site):
@@ -77,9 +88,9 @@ def test_stray_vm_with_disks_outside_ceph_waits_for_a_blocklisted_node(start):
     assert (site.commands, "may be running" in site.down[1]) == ([], True)
 
 
-@pytest.mark.parametrize("before", ["nothing", "migrate", "crash"])
+@pytest.mark.parametrize("before", ["nothing", "migrate", "crash", "sshd"])
 def test_silent_agent_delays_no_other_failover(site, before):
-    site.inject(before, host=2)
+    site.inject(before, host=0 if before == "sshd" else 2)
     site.run(20)
     failed = site.cloud.host(site.vm)
     site.inject("agent", host=0)
