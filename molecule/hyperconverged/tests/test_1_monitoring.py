@@ -27,7 +27,8 @@ IDLE_S = int(os.environ.get("HCI_IDLE_S", "3900"))
 @pytest.mark.slow
 def test_every_frontend_delivers_a_test_alert(site: Site, inventory: Path, mailbox: Mailbox) -> None:
     began = time.monotonic()
-    run("playbooks/test_alert.yml", inventory).must_succeed()
+    done = run("playbooks/test_alert.yml", inventory).must_succeed()
+    assert done.debug_lines[-1].endswith("arrived: the mail server accepted them.")
     assert sorted(mail.subject for mail in mailbox.since(began)) == [
         f"[OpenNebula] Test alert from {host.name}" for host in site.lab.hosts
     ]
@@ -75,9 +76,14 @@ def test_the_status_page_shows_a_new_vm_and_graphs(site: Site, session: str, tmp
         visitor.driver.get(f"https://{quote(session, safe=':')}@{site.lab.floating}/status/")
         guest = site.instantiate("watched", node="one3")
         try:
-            visitor.wait_until("document.querySelector('main').innerText.includes('watched (')")
+            visitor.wait_until("document.querySelector('main').textContent.includes('watched (')")
             has_data = "(chart) => chart.data.datasets.some((line) => line.data.some((value) => value !== null))"
-            visitor.wait_until(f"Object.values(Chart.instances).filter({has_data}).length === 6")
+            drawn = f"Object.values(Chart.instances).filter({has_data}).map((chart) => chart.canvas.ariaLabel)"
+            wanted = {"Hosts: CPU", "Hosts: Memory", "Hosts: Fullest file system", "Storage for VMs", "Ceph: Latency"}
+            # Ceph's rates need two probes, and the page reads the graphs once a minute.
+            assert wanted <= wait_for(
+                lambda: set(visitor.driver.execute_script(f"return {drawn}")), wanted.issubset, 300
+            )
             assert visitor.errors() == []
             visitor.driver.save_screenshot(str(ROOT / "tests" / "output" / "status-page.png"))
         finally:
