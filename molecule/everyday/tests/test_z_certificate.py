@@ -1,10 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The certificate renews itself without `site`. The hosts share the machine's clock, so only the program's is moved."""
+"""The certificate renews itself. Other clients reject the later one, so no other file may run meanwhile."""
 
 from __future__ import annotations
 
 import time
-from pathlib import Path
 from urllib.parse import urlsplit
 
 import pytest
@@ -13,11 +12,12 @@ from ansible_collections.nebula.ha.plugins.module_utils._system.certificate_seri
 from cryptography import x509
 
 from tests.support.guests.cloud import Site
+from tests.support.new_inventory import Operator
 
 DAY = 86400
 CERTIFICATE = "/etc/haproxy/one.pem"
 DROP_IN = "/run/systemd/system/nebula-certificate.service.d"
-# Runs the unit's own launcher in the unit, at another time.
+# The hosts share the machine's clock, so only the unit's program gets another time.
 LATER = """\
 mkdir -p {directory}
 command=$(sed -n 's|^ExecStart=/usr/bin/python3 -BS ||p' /etc/systemd/system/nebula-certificate.service)
@@ -40,8 +40,8 @@ STATE = f"cat {CERTIFICATE}; stat -c %y {CERTIFICATE}; pgrep -f '^/usr/sbin/hapr
 
 
 @pytest.fixture(scope="module")
-def balancers(inventory: Path) -> list[str]:
-    return list(yaml.safe_load((inventory / "hosts.yml").read_text())["balancers"]["hosts"])
+def balancers(operator: Operator) -> list[str]:
+    return list(yaml.safe_load((operator.inventory / "hosts.yml").read_text())["balancers"]["hosts"])
 
 
 def is_accepted(site: Site, client: str, moment: int) -> bool:
