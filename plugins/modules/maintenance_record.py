@@ -42,7 +42,12 @@ EXAMPLES = r"""
     name: node2
 """
 
-RETURN = r""" # """
+RETURN = r"""
+hosts:
+  description: The Unix time since which each host is in maintenance.
+  returned: success
+  type: dict
+"""
 
 import syslog
 import time
@@ -84,7 +89,7 @@ def reconcile(module: AnsibleModule, client: Client) -> None:
         syslog.openlog(MAINTENANCE_TAG)
         syslog.syslog(syslog.LOG_NOTICE, f"The maintenance of {name} has {'begun' if begins else 'ended'}")
     diff = {"before": f"{format_maintenance(before)}\n", "after": f"{text}\n"}
-    module.exit_json(changed=after != before, diff=diff)
+    module.exit_json(changed=after != before, hosts=after, diff=diff)
 
 
 def main() -> None:
