@@ -12,5 +12,6 @@ bugfixes:
   - vm_failover - A VM with a wrong record no longer starts twice if the node that runs it falls silent, also after a change of leader.
   - vm_failover - A VM is not resumed or retried before Ceph has said whether it is full.
   - vm_failover - The watchdog no longer resets a node whose agent crashes as it is stopped.
+  - vm_failover - HA no longer resumes during a cloud shutdown if SSH to the other front-ends failed at its start.
   - vm_failover - A malformed ``NEBULA_HA_UNLOCKED`` no longer stops the HA manager and ``status``.
   - vm_failover - An undeployed VM whose node dies while it boots again fails over.

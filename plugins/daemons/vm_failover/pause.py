@@ -70,7 +70,9 @@ def read_boots(frontends: Collection[str]) -> dict[str, str]:
 
 def has_returned(before: Mapping[str, str], now: Iterable[str]) -> bool:
     """Return whether a quorum of the front-ends has booted again, which means that the zone was down."""
-    return bool(before) and 2 * len(set(now) - {"", *before.values()}) > len(before)
+    recorded, current = set(before.values()) - {""}, set(now) - {""}
+    # The boot of a front-end that did not respond at first only seems new, so a recorded one must have ended.
+    return bool(recorded - current) and 2 * len(current - recorded) > len(before)
 
 
 def has_ended(pause: str) -> bool:

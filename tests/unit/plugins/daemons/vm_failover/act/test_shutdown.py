@@ -203,6 +203,11 @@ def test_ha_pause_for_a_cloud_shutdown_ends_when_a_quorum_of_front_ends_has_rebo
     assert pause.has_ended("shutdown 99999999999 fe1=a fe2=b fe3=c") is ended
 
 
+@pytest.mark.parametrize(("first", "ended"), [("a", False), ("x", True), ("", True)], ids=["up", "rebooted", "dead"])
+def test_front_ends_that_were_silent_at_a_cloud_shutdown_do_not_end_its_pause_alone(first: str, ended: bool) -> None:
+    assert pause.has_returned({"fe1": "a", "fe2": "", "fe3": ""}, [first, "b", "c"]) is ended
+
+
 def test_hosts_boot_id_is_the_same_on_every_read() -> None:
     first, second = pause.read_own_boot(), pause.read_own_boot()
     assert (len(first), first) == (12, second)
