@@ -18,7 +18,7 @@
   nebula.ha.ceph_maintenance:
     name: "{{ inventory_hostname }}"
     state: entered
-    wait: "{{ maintain_wait_s }}"
+    wait: "{{ __maintain_ceph_wait_s }}"
   delegate_to: "{{ __maintain_ceph_peer }}"
   register: __maintain_noout
   until: __maintain_noout is not failed or __maintain_noout.msg is match('Timed out')
@@ -45,10 +45,6 @@
         duration: "{{ __maintain_short_silence.duration }}"
       delegate_to: "{{ __maintain_peer.name }}"
       when: __maintain_monitored
-
-    - name: Record the start of the maintenance
-      ansible.builtin.import_tasks: "{{ role_path }}/tasks/record.yml"
-      vars: {__maintain_record_state: present}
 
     - name: Check that the gateways can do without the host
       ansible.builtin.include_tasks: gateways.yml
@@ -86,6 +82,11 @@
         - name: Wait until the other front-ends have a leader
           nebula.ha.zone_health: *quorum
           delegate_to: "{{ __maintain_peer.name }}"
+
+    # The zone may commit slowly until the host has left it.
+    - name: Record the start of the maintenance
+      ansible.builtin.import_tasks: "{{ role_path }}/tasks/record.yml"
+      vars: {__maintain_record_state: present}
 
     - name: Migrate the VMs that can leave the node
       ansible.builtin.include_tasks: evacuate.yml

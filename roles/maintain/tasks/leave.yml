@@ -5,7 +5,7 @@
     host: "{{ inventory_hostname }}"
     duration: "{{ __maintain_short_silence.duration }}"
   delegate_to: "{{ __maintain_peer.name }}"
-  when: __maintain_monitored
+  when: __maintain_monitored and not ansible_check_mode
 
 - name: Record the start of the maintenance
   ansible.builtin.import_tasks: "{{ role_path }}/tasks/record.yml"
@@ -31,7 +31,7 @@
     host: "{{ inventory_hostname }}"
     duration: "{{ maintain_silence_s }}"
   delegate_to: "{{ __maintain_peer.name }}"
-  when: __maintain_monitored
+  when: __maintain_monitored and not ansible_check_mode
 
 # The waits may have taken hours, so the host, the quorum and Ceph are checked again. Unlike other tasks, this one fails for an
 # unreachable host, so that the rescue runs.
@@ -48,13 +48,13 @@
     stopping: "{{ __maintain_endpoint }}"
     missing: "{{ __maintain_missing + [__maintain_endpoint] * __maintain_resumes }}"
   delegate_to: "{{ __maintain_peer.name }}"
-  when: __maintain_endpoint | length > 0
+  when: __maintain_endpoint | length > 0 and not ansible_check_mode
 
 - name: Stop Ceph from rebalancing the host's data
   nebula.ha.ceph_maintenance:
     name: "{{ inventory_hostname }}"
     state: entered
-    wait: "{{ maintain_wait_s }}"
+    wait: "{{ __maintain_ceph_wait_s }}"
   register: __maintain_noout
   when: __maintain_ceph
 
@@ -86,4 +86,4 @@
     wait: "{{ maintain_wait_s }}"
     until: leader
   delegate_to: "{{ __maintain_peer.name }}"
-  when: __maintain_endpoint | length > 0
+  when: __maintain_endpoint | length > 0 and not ansible_check_mode

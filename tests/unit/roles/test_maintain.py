@@ -150,6 +150,17 @@ def fail_maintenance(tmp_path, **results):
     return [(module, given) for _host, module, given in calls if module != "ping"], (tmp_path / "output").read_text()
 
 
+def test_check_mode_awaits_nothing_and_checks_the_zone_once(tmp_path):
+    inventory = tmp_path / "more.ini"
+    inventory.write_text("[ceph_hosts]\nfe1\nfe2\n")
+    results = {"all": {"evacuation": [PLAN], "stat": [{"stat": {"exists": False}}]}}
+    options = "--check", "-i", str(inventory)
+    calls = run_play(tmp_path, NODE, {"fe1": {}, "fe2": {}}, results, *options, one_monitoring=True)
+    modules = [module for _host, module, _given in calls]
+    assert [modules.count(name) for name in ("zone_health", "alert_silence", "maintenance_record")] == [1, 0, 0]
+    assert {given["wait"] for _host, module, given in calls if module == "ceph_maintenance"} == {0}
+
+
 def test_vm_that_cannot_migrate_is_refused_before_any_change(tmp_path):
     calls, output = fail_maintenance(tmp_path, evacuation=[{**PLAN, "stays": {"gpu (7)": "uses a PCI device"}}])
     assert [module for module, _given in calls] == ["zone_health", "command", "evacuation"]  # the command reads a file

@@ -44,6 +44,7 @@ def test_ceph_stops_first_and_only_other_hosts_are_asked_before(tmp_path):
         ("fe2", "zone_health"),
         ("fe1", "units_stopped"),
         ("fe2", "zone_health"),
+        ("fe2", "maintenance_record"),
         ("fe2", "evacuation"),
     ]
     assert list_stopped(calls) == ["ceph.target", "keepalived.service", "opennebula.service"]
