@@ -13,5 +13,6 @@ bugfixes:
   - vm_failover - A VM is not resumed or retried before Ceph has said whether it is full.
   - vm_failover - The watchdog no longer resets a node whose agent crashes as it is stopped.
   - vm_failover - HA no longer resumes during a cloud shutdown if SSH to the other front-ends failed at its start.
+  - vm_failover - A VM that was stopped on a dead node stays off, even if the leader fails together with that stop.
   - vm_failover - A malformed ``NEBULA_HA_UNLOCKED`` no longer stops the HA manager and ``status``.
   - vm_failover - An undeployed VM whose node dies while it boots again fails over.

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from ....module_utils._placement.scheduler import POWEROFF, Guest
+from ....module_utils._placement.scheduler import ACTIVE, POWEROFF, Guest
 from .desired import DESIRED_ATTRIBUTE, DUE, MONITOR, STOPPED, UNBOOTED, is_claimed, is_confirmed, is_up, may_restart
 from .networks import BOOT_FAILED, BOOTING
 from .state import Action, ClusterState, Policy, Step
@@ -20,8 +20,9 @@ def plan_notes(state: ClusterState, policy: Policy, steps: Sequence[Step]) -> li
     for guest in state.guests:
         value = current = guest.user_template.get(DESIRED_ATTRIBUTE, "")
         action = actions.get(guest.id)
-        # OpenNebula may find the VM off right after its stop has failed.
-        if guest.id in state.stops and (is_up(guest) or action is Action.FAIL or guest.history[-1].action == MONITOR):
+        # A stop on a node that is down will fail, perhaps as the leader does. OpenNebula may then find the VM off.
+        fails = action is Action.FAIL or (guest.vm_state == ACTIVE and state.is_down(state.node_of(guest)))
+        if guest.id in state.stops and (fails or is_up(guest) or guest.history[-1].action == MONITOR):
             # A VM whose failover is disabled also restarts, when its fenced node returns.
             if not policy.reports or may_restart(guest, state, policy):
                 value = f"{STOPPED} {guest.history[-1].seq}"

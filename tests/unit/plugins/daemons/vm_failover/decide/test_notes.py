@@ -99,6 +99,27 @@ def test_vm_that_kept_running_after_a_failed_stop_still_fails_over_later(site, d
     site.until(site.has_failed_over)
 
 
+def test_stop_on_a_dead_node_is_remembered_if_it_fails_with_the_leader(start):
+    site = start()
+    site.inject("power")
+    site.run(6)
+    site.inject("poweroff")
+    site.vm.due = None
+    site.run(4)
+    site.cloud.fail(site.vm)
+    site.restart()
+    site.repair()
+    site.until(lambda: site.vm.state == OFF)
+    site.run(20)
+    assert site.vm.boots == 0
+
+
+def test_stop_on_a_working_node_leaves_no_note(site):
+    site.inject("poweroff")
+    site.until(lambda: site.vm.state == OFF)
+    assert "vm.update" not in site.changes
+
+
 def test_failed_poweroff_by_the_ha_manager_is_not_mistaken_for_a_stop_by_the_user(site):
     def fail_at_once(power_off, vm, *arguments):
         return power_off(vm, *arguments) and site.cloud.fail(vm)
