@@ -153,13 +153,14 @@ def predict_losses(disks: Sequence[Disk], placements: Mapping[Placement, int]) -
 def predict_room(disks: Sequence[Disk], osd_map: Any, rules: Any, pool_usage: Any) -> dict[str, int]:
     """Return the bytes that each pool can still store, such that Ceph could restore the replicas of any one host.
 
-    A pool has no entry if Ceph would have nowhere to restore them, as with three hosts.
+    Ceph's own figure ignores that, and grows by half while one of three replicas is missing.
     """
     ratio = min(osd_map["backfillfull_ratio"], osd_map["full_ratio"])
     pools, stored = list(_find_placements(osd_map, rules)), parse_placements(osd_map, rules, pool_usage)
     members = {placement: list(filter(placement.includes, disks)) for _pool, placement in pools}
     before = {placement: _estimate_shares(placement, own) for placement, own in members.items()}
-    room: dict[Placement, float] = {}
+    usable = {disk.name: (osd_map["full_ratio"] * disk.size - disk.used) * 1024 for disk in disks}
+    room = {key: min(usable[name] / share for name, share in own.items()) for key, own in before.items() if own}
     for host in {disk.buckets.get("host") for disk in disks}:
         left = {key: [disk for disk in own if disk.buckets.get("host") != host] for key, own in members.items()}
         after = {placement: _estimate_shares(placement, own) for placement, own in left.items()}
@@ -169,5 +170,5 @@ def predict_room(disks: Sequence[Disk], osd_map: Any, rules: Any, pool_usage: An
                 free[name] -= stored.get(placement, 0) / placement.replicas * (share - before[placement][name])
         for placement, shares in after.items():
             if limits := [free[name] / share for name, share in shares.items() if share > before[placement][name]]:
-                room[placement] = min(*limits, room.get(placement, math.inf))
+                room[placement] = min(*limits, room[placement])
     return {pool["pool_name"]: max(int(room[placement]), 0) for pool, placement in pools if placement in room}

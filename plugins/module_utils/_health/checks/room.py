@@ -110,7 +110,7 @@ def _describe(cluster: Mapping[str, Any]) -> str:
 
 def _list_storage(view: View) -> Iterator[dict[str, Any]]:
     if pool := ceph.read_pool(view):
-        # Ceph's own figure allows for replicas and the full ratio, but not for restoring the replicas of a host.
+        # Of an existing cluster, only Ceph's own figure is known, which allows for replicas and the full ratio.
         limits = (host.value(ceph_cluster.PROBE, "room", {}).get(pool["pool"]) for host in view.machines)
         limit = next((one for one in limits if one is not None), pool["free"])
         yield _forecast(view, POOL, pool["used"] + pool["free"], pool["free"], min(limit, pool["free"]))

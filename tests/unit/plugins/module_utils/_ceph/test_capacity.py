@@ -116,8 +116,9 @@ def predict_room(*hosts: list[tuple[float, float, str]]) -> set[float]:
     return {round(room / 1024 / disks[0].size, 2) for room in capacity.predict_room(disks, *maps).values()}
 
 
-def test_three_hosts_need_no_room_to_restore_the_replicas_of_one() -> None:
-    assert predict_room(*[[HALF, HALF]] * 3) == set()
+@pytest.mark.parametrize("hosts", [2, 3])
+def test_room_of_three_hosts_ends_at_the_full_ratio_and_does_not_grow_without_one(hosts: int) -> None:
+    assert predict_room(*[[HALF, HALF]] * hosts) == {0.9}
 
 
 @pytest.mark.parametrize(("hosts", "fill", "room"), [(4, 0.3, 0.5), (4, 0.7, 0), (7, 0.3, 1.1)])
