@@ -14,7 +14,8 @@ author:
 description:
   - Waits until the mail server, webhook or chat service has accepted the alert, and otherwise fails with the cause.
   - Alertmanager counts notifications only by kind, so another alert to the same receiver counts like the test alert.
-    The heartbeat would count as a webhook, and is therefore silenced until the webhook's test ends.
+    The heartbeat would count as a webhook, and is therefore silenced until the webhook has accepted the alert, for at
+    most two minutes.
 extends_documentation_fragment:
   - nebula.ha.attributes.declared
 options:
@@ -37,7 +38,7 @@ options:
     choices: [email, webhook, slack, discord, telegram, msteams, msteamsv2]
     required: true
   timeout:
-    description: Seconds to wait for the delivery.
+    description: Seconds to wait for the delivery. The webhook gets at most 120.
     type: int
     default: 90
 """
@@ -75,6 +76,9 @@ from ansible_collections.nebula.ha.plugins.module_utils._monitoring.settings imp
 UNIT = "nebula-alertmanager.service"
 INTEGRATIONS = ["email", "webhook", "slack", "discord", "telegram", "msteams", "msteamsv2"]
 POLL_S = 0.5
+# Alertmanager gives up on a webhook before this. A longer silence would bring the heartbeat's gap near the five minutes
+# after which its monitor raises an alarm.
+WEBHOOK_LIMIT_S = 120
 
 
 @contextlib.contextmanager
@@ -96,31 +100,33 @@ def _silence_heartbeat(server: Alertmanager, timeout: float) -> Iterator[None]:
 
 def deliver(server: Alertmanager, cloud: str, integrations: list[str], timeout: float) -> float:
     """Send the alert, and return the seconds until every integration has accepted a notification."""
-    with _silence_heartbeat(server, timeout) if "webhook" in integrations else contextlib.nullcontext():
-        return _send(server, cloud, integrations, timeout)
-
-
-def _send(server: Alertmanager, cloud: str, integrations: list[str], timeout: float) -> float:
-    began = time.monotonic()
-    sent_before, failed_before = server.count_requests()
-    host = socket.gethostname()
-    server.send_alert(
-        # The label `test` makes each alert a new one, which is not held back as a repetition.
-        {"alertname": "NebulaTest", "cloud": cloud, "test": uuid.uuid4().hex},
-        {"summary": f"Test alert from {host}", "description": f"Alerts from {host} reach you. Nothing is wrong."},
-        time.time() + timeout,
-    )
-    while True:
-        sent, failed = server.count_requests()
-        waited = time.monotonic() - began
-        if rejected := [kind for kind in integrations if failed[kind] > failed_before[kind]]:
-            raise AlertmanagerError(f"Sending by {' and '.join(rejected)} failed")
-        pending = [kind for kind in integrations if sent[kind] <= sent_before[kind]]
-        if not pending:
-            return waited
-        if waited >= timeout:
-            raise AlertmanagerError(f"Nothing was sent by {' or '.join(pending)} within {timeout:g} s")
-        time.sleep(POLL_S)
+    limits = {kind: min(timeout, WEBHOOK_LIMIT_S) if kind == "webhook" else timeout for kind in integrations}
+    with contextlib.ExitStack() as silence:
+        if "webhook" in limits:
+            silence.enter_context(_silence_heartbeat(server, limits["webhook"]))
+        began = time.monotonic()
+        sent_before, failed_before = server.count_requests()
+        host = socket.gethostname()
+        server.send_alert(
+            # The label `test` makes each alert a new one, which is not held back as a repetition.
+            {"alertname": "NebulaTest", "cloud": cloud, "test": uuid.uuid4().hex},
+            {"summary": f"Test alert from {host}", "description": f"Alerts from {host} reach you. Nothing is wrong."},
+            time.time() + timeout,
+        )
+        pending = integrations
+        while True:
+            sent, failed = server.count_requests()
+            waited = time.monotonic() - began
+            if rejected := [kind for kind in pending if failed[kind] > failed_before[kind]]:
+                raise AlertmanagerError(f"Sending by {' and '.join(rejected)} failed")
+            pending = [kind for kind in pending if sent[kind] <= sent_before[kind]]
+            if not pending:
+                return waited
+            if late := [kind for kind in pending if waited >= limits[kind]]:
+                raise AlertmanagerError(f"Nothing was sent by {' or '.join(late)} within {limits[late[0]]:g} s")
+            if "webhook" not in pending:
+                silence.close()
+            time.sleep(POLL_S)
 
 
 def main() -> None:

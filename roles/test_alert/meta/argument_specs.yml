@@ -6,6 +6,6 @@ argument_specs:
       - Fails unless the mail server and the webhook accept the alert. Needs the role monitoring.
     options:
       test_alert_timeout_s:
-        description: Seconds to wait for the delivery.
+        description: Seconds to wait for the delivery. The webhook gets at most 120.
         type: int
         default: 90

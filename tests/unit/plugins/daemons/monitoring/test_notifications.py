@@ -245,6 +245,33 @@ def test_heartbeat_resumes_as_soon_as_the_test_alert_is_accepted(start):
     assert wait_for(lambda: "/beat" in [path for path, *_rest in cloud.hooks], bool, TIMEOUT_S)
 
 
+def test_heartbeat_resumes_after_a_killed_test_with_a_long_timeout(start, monkeypatch):
+    cloud = start()
+    monkeypatch.setattr(alert_test, "WEBHOOK_LIMIT_S", 5)
+    monkeypatch.setattr(cloud.api, "send_alert", lambda *_alert: None)
+    # A killed test does not end its silence.
+    monkeypatch.setattr(cloud.api, "find_silences", lambda _matchers: [])
+    with pytest.raises(AlertmanagerError, match="Nothing was sent by webhook within 5 s"):
+        alert_test.deliver(cloud.api, "One", ["email", "webhook"], 3600)
+    Alertmanager.send_alert(cloud.api, {"alertname": "NebulaHeartbeat", "cloud": "One"}, {}, time.time() + 600)
+    assert wait_for(lambda: [path for path, *_rest in cloud.hooks], bool, TIMEOUT_S) == ["/beat"]
+
+
+def test_heartbeat_resumes_while_the_test_waits_for_another_receiver(start, monkeypatch):
+    cloud = start()
+    count = cloud.api.count_requests
+
+    def count_with_slow_chat():
+        sent, failed = count()
+        if cloud.hooks:
+            cloud.api.send_alert({"alertname": "NebulaHeartbeat", "cloud": "One"}, {}, time.time() + 600)
+        sent["slack"] = sum(path == "/beat" for path, *_rest in cloud.hooks)
+        return sent, failed
+
+    monkeypatch.setattr(cloud.api, "count_requests", count_with_slow_chat)
+    assert alert_test.deliver(cloud.api, "One", ["webhook", "slack"], 60) < 60
+
+
 @pytest.mark.parametrize(
     ("wrong", "kind", "cause"),
     [({"password": "wrong-password"}, "email", "535"), ({"path": "/broken/token123"}, "webhook", "400")],
