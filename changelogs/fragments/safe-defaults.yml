@@ -6,8 +6,8 @@ minor_changes:
   - import_vm - reports lost keys for Secure Boot, which ``import_vm_firmware=uefi-no-secure-boot`` turns off.
 breaking_changes:
   - >-
-    preflight - refuses a ``one_certificate`` that clients reject, such as one for clients only, without subject alternative
-    names, or with an expired or wrong issuer.
+    preflight - refuses a ``one_certificate`` that clients reject, such as one for clients only or with an expired
+    issuer. It warns of one that only some clients reject, such as one without subject alternative names.
 bugfixes:
   - Commands in the checkout no longer begin with a warning about DSA. Run ``make run-tools`` again.
   - >-

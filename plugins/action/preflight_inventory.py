@@ -15,6 +15,7 @@ from ansible.plugins.action import ActionBase
 from ansible_collections.nebula.ha.plugins.module_utils._api.connection import host_address
 from ansible_collections.nebula.ha.plugins.module_utils._network.ports import map_host_groups
 from ansible_collections.nebula.ha.plugins.plugin_utils._preflight import acme, bmc_settings, watchdog
+from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.certificate import warn_about_certificate
 from ansible_collections.nebula.ha.plugins.plugin_utils._preflight.findings import (
     OLD_PASSWORDS,
     SECRETS,
@@ -71,7 +72,8 @@ class ActionModule(ActionBase):
         # Each access to hostvars collects all variables of a host.
         variables = {**variables, "hostvars": {name: variables["hostvars"][name] for name in map_host_groups(groups)}}
         hosts = {name: self._values(name, variables) for name in variables["hostvars"]}
-        findings = check_inventory(groups, hosts, self._files(hosts))
+        files = self._files(hosts)
+        findings = check_inventory(groups, hosts, files)
         text = open_typed_text(self._loader)
         for name in hosts:
             text.check(variables["hostvars"][name])
@@ -109,7 +111,7 @@ class ActionModule(ActionBase):
         if unknown_names:
             result["warnings"] = unknown_names
         advice = [] if findings else [*collect_inventory_warnings(groups, hosts), *watchdog.warn(watchdogs)]
-        advice += [] if findings else warn_about_isolation(cloud)
+        advice += [] if findings else [*warn_about_isolation(cloud), *warn_about_certificate(cloud, files)]
         if "secrets_rotation_began" in variables:
             advice.append("A rotation of all secrets is unfinished: run nebula.ha.passwords -e passwords_all=true")
         advice += [warning.sentence for warning in text.warnings]

@@ -24,7 +24,7 @@ from ansible_collections.nebula.ha.plugins.module_utils._health.checks.certifica
 from .cloud import Cloud
 from .findings import Finding, format_value
 from .pem import diagnose, load_with_openssl
-from .tls_client import find_rejection
+from .tls_client import find_rejection, find_weaknesses
 
 # File contents (bytes) or an error message (str), by path.
 Files = Mapping[str, bytes | str]
@@ -49,6 +49,15 @@ def check_certificate(cloud: Cloud, files: Files, now: datetime | None = None) -
             fix = "set both variables, or neither to get a certificate from the cloud's own CA"
             return [Finding(variable, "", None, f"it is empty, but {other} is set", fix)]
     return _check_files(cloud, files, moment)
+
+
+def warn_about_certificate(cloud: Cloud, files: Files, now: datetime | None = None) -> list[str]:
+    """Return why some clients would reject a supplied certificate in which check_certificate finds no error."""
+    path = cloud.text("one_certificate")
+    if not (cloud.staying("balancers") and isinstance(chain := files.get(path), bytes)):
+        return []
+    found = find_weaknesses(chain, now or datetime.now(UTC))
+    return [Finding("one_certificate", format_value("", path), None, *weakness).sentence for weakness in found]
 
 
 def _check_ca(cloud: Cloud, now: datetime) -> list[Finding]:

@@ -292,6 +292,18 @@ def test_certificate_files_are_read_on_the_controller(play: Play) -> None:
     assert finding["variable"] == "one_certificate_key" and "/nowhere/cloud.key" in finding["sentence"]
 
 
+def test_certificate_without_alternative_names_is_only_a_warning(play: Play) -> None:
+    request = "req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -noenc -subj /CN=cloud -keyout key -out cloud.pem"
+    subprocess.run(["openssl", *request.split()], cwd=play.directory, check=True, capture_output=True)
+    common = {"one_certificate": str(play.directory / "cloud.pem"), "one_certificate_key": str(play.directory / "key")}
+    play.inventory(three_frontends(), one_subnet="192.0.2.0/24", one_virtual_ip="192.0.2.10", **SECRETS, **common)
+    content = yaml.safe_load((play.directory / "hosts.yml").read_text())
+    content["all"]["children"]["balancers"] = {"hosts": {"lb1": {"ansible_host": "192.0.2.31"}}}
+    (play.directory / "hosts.yml").write_text(yaml.safe_dump(content))
+    code, text, _found = play.run("localhost", {**INVENTORY, "register": "done"}, {"debug": {"var": "done.advice"}})
+    assert code == 0 and "browsers ignore the common name" in text, text
+
+
 def test_limit_without_most_front_ends_is_reported_with_other_errors(play: Play) -> None:
     play.inventory(three_frontends(), one_subnet="none", **SECRETS)
     _code, _text, found = play.run("frontends", {**INVENTORY, "run_once": True}, limit="fe1")
