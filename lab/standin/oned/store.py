@@ -49,6 +49,7 @@ TABLES = {
     "template_pool": _POOL.format(128) + ", UNIQUE(name)",
     "vmgroup_pool": _POOL.format(128) + ", UNIQUE(name,uid)",
     "vm_pool": _POOL.format(128) + ", state INTEGER",
+    "vm_monitoring": "vmid INTEGER, last_poll INTEGER, body MEDIUMTEXT, PRIMARY KEY(vmid, last_poll)",
     "document_pool": _POOL.format(128).replace("uid", "type INTEGER, uid", 1),
 }
 

@@ -122,8 +122,8 @@ def build_parser() -> Parser:
     top = commands.add_parser(
         "top",
         help="rank the VMs by what they use",
-        epilog="MEMORY is what the VM occupies on its host, and SPACE the size of its disks. DISK, IOPS and NETWORK "
-        "add both directions, which --json separates.",
+        epilog="MEMORY is what the VM occupies on its host, and SPACE the allocated size of its disks. DISK, IOPS "
+        "and NETWORK add both directions, which --json separates.",
     )
     top.add_argument(
         "--sort", default="cpu", choices=MEASURES, metavar="COLUMN", help=f"one of {', '.join(MEASURES)} (default: cpu)"

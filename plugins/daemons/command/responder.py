@@ -53,11 +53,16 @@ def respond(settings: Mapping[str, Any], line: bytes) -> dict[str, Any]:
             return _read_stored(Store(settings["probes"], settings.get("shared", DIRECTORY)))
     from ...module_utils._health.probes import ProbeError, reason
     from ..lib.health.config import Config
-    from . import audit, events, probing, report
 
     try:
         request = json.loads(line)
         subject, seconds = request["subject"], float(request["seconds"])
+        if subject == "top":
+            from ..lib.health.usage import probe_usage
+
+            return probe_usage(Config(**settings), seconds) or {}
+        from . import audit, events, probing, report
+
         if subject == "status":
             return probing.probe_host(Config(**settings), seconds, request.get("only"), request.get("since"))
         if subject == "events":

@@ -12,36 +12,36 @@ import threading
 import unicodedata
 from argparse import Namespace
 from collections.abc import Sequence
-from contextlib import suppress
-from xml.etree import ElementTree
+from typing import Any
 
-from ...module_utils._api.client import CallError, Client, CredentialsError, read_session
-from ...module_utils._api.model import ServerState
 from ...module_utils._punctuation import make_printable
 from ..lib.health.config import Config
-from ..lib.health.usage import MEASURES, Usage, format_value, rank, read_vms
+from ..lib.health.usage import MEASURES, Usage, format_value, rank
+from . import protocol
 
-LEADER_S, POOL_S = 5.0, 60.0
+# The time for a call of oned, and for a front-end's response.
+CALL_S, RESPONSE_S = 15.0, 30.0
 SHOWN, NAME_WIDTH = 20, 28
 TEXTS = {"NAME": "name", "OWNER": "owner", "HOST": "host"}
 UNMEASURED = "A dash: OpenNebula has not measured this yet. That takes a few minutes after a start or a new leader."
 
 
-def find_leader(endpoints: Sequence[str], session: str) -> str:
-    """Return the leader's endpoint as soon as it responds, whatever the others do."""
-    found: queue.SimpleQueue[str] = queue.SimpleQueue()
+def ask_leader(config: Config) -> list[Usage]:
+    """Return the VMs' usage as soon as the leader responds, whatever the other front-ends do."""
+    responses: queue.SimpleQueue[tuple[str, dict[str, Any]]] = queue.SimpleQueue()
 
-    def ask(endpoint: str) -> None:
-        state = None
-        with suppress(CallError):
-            state = Client(endpoint, session, LEADER_S).raft_status().state
-        found.put(endpoint if state in (ServerState.LEADER, ServerState.SOLO) else "")
+    def ask(name: str) -> None:
+        source, address = config.hosts[config.name]["address"], config.hosts[name]["address"]
+        responses.put((name, protocol.ask(source, address, {"subject": "top", "seconds": CALL_S}, RESPONSE_S)))
 
-    for endpoint in endpoints:
-        threading.Thread(target=ask, args=(endpoint,), daemon=True).start()
-    if leader := next(filter(None, (found.get() for _endpoint in endpoints)), None):
-        return leader
-    raise OSError("no leader responds, and only the leader has the VMs' measurements. See why: nebula-ha status")
+    for name in config.frontends:
+        threading.Thread(target=ask, args=(name,), daemon=True).start()
+    causes = []
+    for name, response in (responses.get() for _name in config.frontends):
+        if "vms" in response:
+            return list(response["vms"])
+        causes.append(make_printable(f"  {name}: {response.get('msg', 'not the leader')}"))
+    raise OSError("\n".join(["only the leader has the VMs' measurements. See nebula-ha status.", *sorted(causes)]))
 
 
 def _measure_width(text: str) -> int:
@@ -69,12 +69,7 @@ def format_vms(vms: Sequence[Usage]) -> str:
 
 def show_top(config: Config, options: Namespace) -> int:
     """Print the VMs that use the most."""
-    try:
-        session = read_session(config.probes["frontend"]["auth_file"])
-        leader = find_leader([server["endpoint"] for server in config.servers], session)
-        vms = rank(read_vms(Client(leader, session, POOL_S).call), MEASURES[options.sort])
-    except (CallError, CredentialsError, ElementTree.ParseError) as error:
-        raise OSError(make_printable(str(error))) from None
+    vms = rank(ask_leader(config), MEASURES[options.sort])
     if options.json:
         print(json.dumps({"vms": vms[: options.limit]}))
         return 0

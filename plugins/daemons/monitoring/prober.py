@@ -17,7 +17,6 @@ from ...module_utils._api.client import (
     Client,
     endpoint_url,
 )
-from ...module_utils._api.model import ServerState
 from ...module_utils._gray.meter import Meter
 from ...module_utils._gray.published import PROBER_SURVEY
 from ...module_utils._health import checks
@@ -29,7 +28,7 @@ from ..lib import resident
 from ..lib.files import write_json
 from ..lib.health.config import Config
 from ..lib.health.probing import INTERVAL_S, SLOW_S, ZONE_TIMEOUT_S, is_due, preload_rados, probe_zone, read_own_session
-from ..lib.health.usage import read_vms
+from ..lib.health.usage import probe_usage
 from ..lib.second_factor import needs_token
 from .ceph_load import probe_ceph_load
 from .login import CURRENT_USER, digest_session
@@ -38,25 +37,12 @@ from .login import CURRENT_USER, digest_session
 LOAD_S = {"usage": 60.0, "ceph_load": 60.0}
 
 
-def _connect(config: Config) -> Client:
-    frontend = config.probes["frontend"]
-    return Client(endpoint_url(frontend["address"], frontend["port"]), read_own_session(config), ZONE_TIMEOUT_S)
-
-
 def ask_oned(config: Config, method: str, *arguments: int) -> ElementTree.Element:
     """Read a document from this front-end's oned."""
+    frontend = config.probes["frontend"]
+    oned = Client(endpoint_url(frontend["address"], frontend["port"]), read_own_session(config), ZONE_TIMEOUT_S)
     try:
-        return ElementTree.fromstring(_connect(config).call(method, *arguments))
-    except CallError as error:
-        raise ProbeError(str(error)) from None
-
-
-def probe_usage(config: Config) -> ProbeValues | None:
-    """On the leader, read what the VMs use."""
-    oned = _connect(config)
-    try:
-        leads = oned.raft_status().state in (ServerState.LEADER, ServerState.SOLO)
-        return {"time": time.time(), "vms": read_vms(oned.call)} if leads else None
+        return ElementTree.fromstring(oned.call(method, *arguments))
     except CallError as error:
         raise ProbeError(str(error)) from None
 
@@ -92,7 +78,7 @@ class Prober:
             self._probes["zone"] = partial(probe_zone, config), 5 * ZONE_TIMEOUT_S
             self._probes["capacity"] = partial(probe_capacity, config), 2 * ZONE_TIMEOUT_S
             self._probes["second_factor"] = partial(probe_second_factor, config), 2 * ZONE_TIMEOUT_S
-            self._probes["usage"] = partial(probe_usage, config), 2 * ZONE_TIMEOUT_S
+            self._probes["usage"] = partial(probe_usage, config, ZONE_TIMEOUT_S), 2 * ZONE_TIMEOUT_S
         self._results: dict[str, ProbeValues] = {}
         if "ceph_cluster" in self._probes:
             self._probes["ceph_load"] = lambda: probe_ceph_load(self._results.get("ceph_load", {})), ZONE_TIMEOUT_S

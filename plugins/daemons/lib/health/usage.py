@@ -11,19 +11,32 @@ The others count bytes and requests since QEMU's start, although `onevm show` ta
 from __future__ import annotations
 
 import re
+import time
 from collections import defaultdict
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from contextlib import suppress
 from itertools import pairwise
 from pathlib import Path
 from typing import Any, NamedTuple
 from xml.etree import ElementTree
 
-from ....module_utils._api.client import ALL_OWNERS
+from ....module_utils._api.client import ALL_OWNERS, CallError, Client, CredentialsError, endpoint_url, read_session
+from ....module_utils._api.model import ServerState
+from ....module_utils._api.xml_names import without_namespaces
+from ....module_utils._database.mariadb import NO_TLS
+from ....module_utils._health.probes import ProbeError, output
+from ....module_utils._opennebula import oned_conf
+from .config import Config
 
 Usage = Mapping[str, Any]
 
-MONITORD_CONF = Path("/etc/one/monitord.conf")
+ONED_CONF, MONITORD_CONF = Path("/etc/one/oned.conf"), Path("/etc/one/monitord.conf")
+# one.vmpool.monitoring joins two tables, for which MariaDB reads all twelve hours of records. This is a range of the
+# primary key for each VM, whatever the table's statistics say.
+RECENT = """SELECT body FROM vm_monitoring FORCE INDEX (PRIMARY) WHERE vmid IN ({}) AND last_poll > {}
+ORDER BY vmid, last_poll;"""
+# MariaDB would turn a list of 1000 into a join.
+VMS_PER_QUERY = 500
 DEFAULT_PERIOD_S = 30
 # The periods that are read. Two would do, but a node with many VMs takes longer than one for its probe.
 PERIODS = 4
@@ -60,7 +73,7 @@ MEASURES = {
     "disk": Measure("Disk I/O", ("read_bytes_per_s", "written_bytes_per_s"), "B/s", "disk_bytes_per_second"),
     "iops": Measure("Disk requests", ("reads_per_s", "writes_per_s"), "IOPS", "disk_requests_per_second"),
     "network": Measure("Network", ("received_bytes_per_s", "sent_bytes_per_s"), "B/s", "network_bytes_per_second"),
-    "space": Measure("Disk space", ("space_bytes",), "B", "space_bytes"),
+    "space": Measure("Allocated space", ("space_bytes",), "B", "space_bytes"),
 }
 
 
@@ -81,14 +94,36 @@ def read_period() -> int:
     return DEFAULT_PERIOD_S
 
 
-def read_vms(call: Callable[..., Any]) -> list[Usage]:
-    """Ask the leader for the usage of all VMs."""
-    period = read_period()
-    pool = call("one.vmpool.info", ALL_OWNERS, ALL, ALL, ALL)
-    return compute_usage(pool, call("one.vmpool.monitoring", ALL_OWNERS, PERIODS * period), period)
+def read_records(numbers: Sequence[int], since: int) -> str:
+    """Return the later records of some VMs from this host's database, as one.vmpool.monitoring would."""
+    settings = oned_conf.parse(ONED_CONF.read_text("utf-8", "replace"))
+    names = [item.value for entry in settings if entry.name.upper() == "DB" for item in entry.find("DB_NAME")]
+    if not names:
+        raise ProbeError(f"{ONED_CONF} has no DB_NAME")
+    queries = "".join(
+        RECENT.format(",".join(map(str, numbers[first : first + VMS_PER_QUERY])), since)
+        for first in range(0, len(numbers), VMS_PER_QUERY)
+    )
+    options = (*NO_TLS, "--batch", "--raw", "--skip-column-names", "--default-character-set=utf8mb4")
+    records = output("mariadb", *options, f"--database={names[0]}", f"--execute={queries}") if queries else ""
+    return without_namespaces(f"<MONITORING_DATA>{records}</MONITORING_DATA>")
 
 
-def compute_usage(pool: str, monitoring: str, period: float) -> list[Usage]:
+def probe_usage(config: Config, timeout: float) -> dict[str, Any] | None:
+    """Return the usage of all VMs if this front-end leads."""
+    frontend = config.probes["frontend"]
+    try:
+        oned = Client(endpoint_url(frontend["address"], frontend["port"]), read_session(frontend["auth_file"]), timeout)
+        if oned.raft_status().state not in (ServerState.LEADER, ServerState.SOLO):
+            return None
+        pool, period = ElementTree.fromstring(oned.call("one.vmpool.info", ALL_OWNERS, ALL, ALL, ALL)), read_period()
+        records = read_records([int(vm.findtext("ID", "")) for vm in pool], int(time.time()) - PERIODS * period)
+        return {"time": time.time(), "vms": compute_usage(pool, records, period)}
+    except (CallError, CredentialsError, ElementTree.ParseError, oned_conf.ConfError) as error:
+        raise ProbeError(str(error)) from None
+
+
+def compute_usage(pool: ElementTree.Element, monitoring: str, period: float) -> list[Usage]:
     """Combine the VM pool with the recent records. A value that they do not show is None."""
     records: dict[str | None, list[Record]] = defaultdict(list)
     for element in ElementTree.fromstring(monitoring):
@@ -105,7 +140,7 @@ def compute_usage(pool: str, monitoring: str, period: float) -> list[Usage]:
             **_summarize(_drop_repeats(records[vm.findtext("ID")], period) if is_active else []),
             "space_bytes": _add_disks(vm),
         }
-        for vm in ElementTree.fromstring(pool)
+        for vm in pool
         for is_active in [vm.findtext("STATE") == ACTIVE]
     ]
 

@@ -3,13 +3,16 @@
 
 import json
 import threading
+from dataclasses import asdict
 from types import SimpleNamespace
 from unittest.mock import Mock
+from xml.etree import ElementTree
 
 import pytest
-from ansible_collections.nebula.ha.plugins.daemons.command import cli, top
+from ansible_collections.nebula.ha.plugins.daemons.command import cli, responder, top
 from ansible_collections.nebula.ha.plugins.daemons.lib.health import usage
 
+from tests.support.doubles.mariadb import Server, needs_mariadb
 from tests.support.monitored.records import COUNTERS, format_pool, format_record, format_vm
 
 MIB = 2**20
@@ -17,7 +20,7 @@ PAUSED = dict.fromkeys(COUNTERS, 0)
 
 
 def compute(*records, **vm):
-    return usage.compute_usage(format_pool(format_vm(7, **vm)), format_pool(*records), 30)[0]
+    return usage.compute_usage(ElementTree.fromstring(format_pool(format_vm(7, **vm))), format_pool(*records), 30)[0]
 
 
 def test_values_have_the_units_of_their_keys():
@@ -86,31 +89,46 @@ def test_value_is_formatted_with_its_unit(value, unit, text):
 def zone(monkeypatch, tmp_path):
     """fe1 follows, fe2 hangs, and fe3 leads."""
     ended = threading.Event()
-    zone = SimpleNamespace(states={"fe1": top.ServerState.FOLLOWER, "fe3": top.ServerState.LEADER}, windows=[])
+    zone = SimpleNamespace(states={"fe1": "FOLLOWER", "fe3": "LEADER"}, windows=[])
     zone.vms = [format_vm(1, "new"), format_vm(2, "計算機"), format_vm(3, "db\x9b2J\u202e" + "x" * 99, mib=4096)]
     records = [
         *(format_record(2, at, CPU=99.5) for at in (0, 30)),
         *(format_record(3, at, DISKWRBYTES=at * 26 * MIB) for at in (0, 30)),
     ]
 
+    def read_records(numbers, since):
+        assert numbers == [1, 2, 3]
+        zone.windows.append(1000 - since)
+        return format_pool(*records)
+
     def connect(endpoint, _session, _timeout):
-        def call(method, *arguments):
-            assert endpoint == "fe3"
-            if method == "one.vmpool.info":
-                return format_pool(*zone.vms)
-            zone.windows.append(arguments[1])
-            return format_pool(*records)
+        name = endpoint.removeprefix("http://").partition(":")[0]
+
+        def call(method, *_arguments):
+            assert (name, method) == ("fe3", "one.vmpool.info")
+            return format_pool(*zone.vms)
 
         def raft_status():
-            return SimpleNamespace(state=zone.states[endpoint] if endpoint in zone.states else ended.wait())
+            if name not in zone.states:
+                ended.wait()
+            return SimpleNamespace(state=usage.ServerState[zone.states.get(name, "FOLLOWER")])
 
         return SimpleNamespace(call=call, raft_status=raft_status)
 
+    def configure(name):
+        hosts = {one: {"address": one, "groups": ["frontends"]} for one in ("fe1", "fe2", "fe3")}
+        frontend = {"address": name, "port": 2633, "auth_file": str(tmp_path / "auth")}
+        return top.Config(name, hosts, {"frontend": frontend}, [], 0)
+
+    def ask(_source, address, request, _timeout):
+        return json.loads(json.dumps(responder.respond(asdict(configure(address)), json.dumps(request).encode())))
+
     (tmp_path / "auth").write_text("oneadmin:password\n")
-    servers = [{"endpoint": name} for name in ("fe1", "fe2", "fe3")]
-    config = top.Config("fe1", {}, {"frontend": {"auth_file": str(tmp_path / "auth")}}, servers, 0)
-    monkeypatch.setattr(top.Config, "read", lambda _path: config)
-    monkeypatch.setattr(top, "Client", connect)
+    monkeypatch.setattr(top.Config, "read", lambda _path: configure("fe1"))
+    monkeypatch.setattr(top.protocol, "ask", ask)
+    monkeypatch.setattr(usage, "Client", connect)
+    monkeypatch.setattr(usage, "read_records", read_records)
+    monkeypatch.setattr(usage, "time", Mock(time=lambda: 1000.0))
     monkeypatch.setattr(usage, "MONITORD_CONF", tmp_path / "monitord.conf")
     monkeypatch.setattr(cli.os, "geteuid", lambda: 0)
     monkeypatch.setattr(cli.os, "nice", Mock())
@@ -145,10 +163,50 @@ def test_longer_period_of_the_probes_lengthens_the_window(zone):
     assert zone.windows == [120, 1200]
 
 
-def test_zone_without_a_leader_is_reported(zone, capsys):
-    zone.states = dict.fromkeys(("fe1", "fe2", "fe3"), top.ServerState.CANDIDATE)
+def test_failure_names_the_cause_on_each_front_end(zone, monkeypatch, capsys):
+    zone.states["fe2"] = "CANDIDATE"
+    monkeypatch.setattr(usage, "read_records", Mock(side_effect=usage.ProbeError("mariadb: gone\x1b")))
     assert cli.main(["top"]) == cli.FAILED
-    assert "no leader responds" in capsys.readouterr().err
+    assert [line.strip() for line in capsys.readouterr().err.splitlines()[1:]] == [
+        "fe1: not the leader",
+        "fe2: not the leader",
+        "fe3: the request failed (mariadb: gone?)",
+    ]
+
+
+def test_single_front_end_has_the_measurements(zone):
+    zone.states["fe3"] = "SOLO"
+    assert cli.main(["top"]) == 0
+
+
+@needs_mariadb
+def test_only_recent_records_are_read_whatever_the_statistics(monkeypatch, tmp_path):
+    """The statistics are those of the empty table, and the VMs more than MariaDB keeps in a list."""
+    server, vms, kept, recent = Server(tmp_path / "db"), 1100, 30, 2
+    run = usage.output
+    monkeypatch.setattr(usage, "output", lambda _program, *options: run(*server.client, *options))
+    monkeypatch.setattr(usage, "ONED_CONF", tmp_path / "oned.conf")
+    usage.ONED_CONF.write_text('# DB = [ DB_NAME = "other" ]\nDB = [ BACKEND = "mysql", DB_NAME = "cloud" ]\n')
+
+    def count_reads():
+        return sum(int(line.split()[1]) for line in server.sql("SHOW GLOBAL STATUS LIKE 'Handler_read%'").splitlines())
+
+    try:
+        server.sql(
+            "CREATE DATABASE cloud CHARACTER SET utf8mb4; USE cloud; SET NAMES utf8mb4;"
+            "CREATE TABLE vm_monitoring (vmid INTEGER, last_poll INTEGER, body MEDIUMTEXT, "
+            "PRIMARY KEY(vmid, last_poll), INDEX (last_poll)) STATS_AUTO_RECALC = 0;"
+            f"INSERT INTO vm_monitoring SELECT seq DIV {kept}, seq MOD {kept}, "
+            f"CONCAT('<M><A:B>計\\n', seq, '</A:B></M>') FROM seq_0_to_{vms * kept - 1}"
+        )
+        before = count_reads()
+        found = ElementTree.fromstring(usage.read_records(range(vms), kept - recent - 1))
+        reads = count_reads() - before
+        assert len(ElementTree.fromstring(usage.read_records([], 0))) == 0
+    finally:
+        server.stop()
+    assert [one[0].text for one in found] == [f"計\n{seq}" for seq in range(vms * kept) if seq % kept >= kept - recent]
+    assert reads < vms * (recent + 2)
 
 
 @pytest.mark.usefixtures("zone")

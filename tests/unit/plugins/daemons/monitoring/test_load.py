@@ -2,6 +2,7 @@
 
 from dataclasses import replace
 from unittest.mock import Mock
+from xml.etree import ElementTree
 
 import pytest
 from ansible_collections.nebula.ha.plugins.daemons.lib.health.usage import compute_usage
@@ -20,7 +21,7 @@ NAME = '<img src=x>"\\\u202e'
 def measured(host, at, count=1, name="web"):
     pool = format_pool(*(format_vm(number, name, name) for number in range(count)))
     records = format_pool(*(format_record(number, 0, CPU=number) for number in range(count)))
-    return probe_returns(host, "usage", time=at, vms=compute_usage(pool, records, 30))
+    return probe_returns(host, "usage", time=at, vms=compute_usage(ElementTree.fromstring(pool), records, 30))
 
 
 def test_only_the_busiest_vms_have_series(tmp_path):
@@ -63,13 +64,6 @@ def test_page_begins_with_the_verdict_and_the_busiest_vms(tmp_path):
     page = Timeline(tmp_path).run(10, measured("fe1", 0, 200)).evaluator.page.partition("<main>")[2]
     places = [page.index(text) for text in (" is healthy", "(199)", "1.99 cores", 'id="graphs"', "Topology")]
     assert places == sorted(places)
-
-
-@pytest.mark.parametrize(("state", "measures"), [("LEADER", True), ("SOLO", True), ("FOLLOWER", False)])
-def test_only_the_leader_reads_the_vms(monkeypatch, state, measures):
-    oned = Mock(**{"raft_status.return_value.state": prober.ServerState[state], "call.return_value": format_pool()})
-    monkeypatch.setattr(prober, "_connect", lambda _config: oned)
-    assert (prober.probe_usage(None) is not None, oned.call.called) == (measures, measures)
 
 
 def test_probe_of_the_load_does_not_run_in_every_round(monkeypatch, tmp_path):
