@@ -29,6 +29,7 @@ from .login import Logins, find_client
 STALE_S = 120.0
 STATUS = "/status/"
 JSON, SCRIPT = "application/json", "text/javascript"
+GRAPH_PATHS = {f"{STATUS}graphs/{name}": period for name, period in PERIODS.items()}
 FILES = {
     "/targets": (Path(DIRECTORY, "targets.json"), JSON),
     f"{STATUS}status.js": (Path("/usr/local/lib/nebula-ha/monitoring/status.js"), SCRIPT),
@@ -67,7 +68,7 @@ class Exporter(ThreadingHTTPServer):
         client = find_client(self._config, peer, forwarded_for)
         if path.startswith(STATUS) and not self._logins.accepts(authorization, client):
             challenge = ("WWW-Authenticate", 'Basic realm="Cloud status", charset="UTF-8"')
-            message = "Log in as oneadmin, or as another member of its group."
+            message = "Log in as a member of the group oneadmin, or as a viewer."
             return Response(message, status=HTTPStatus.UNAUTHORIZED, headers=[challenge])
         if path == "/alive":
             return Response("alive")
@@ -80,7 +81,7 @@ class Exporter(ThreadingHTTPServer):
                 else (self.evaluator.metrics, "text/plain; version=0.0.4")
             )
             return Response(body, kind) if body else unavailable("This host has not evaluated the cloud.")
-        if period := PERIODS.get(path.removeprefix(f"{STATUS}graphs/")):
+        if period := GRAPH_PATHS.get(path):
             return self._read_graphs(period)
         with contextlib.suppress(KeyError, FileNotFoundError):
             return Response(FILES[path][0].read_text(encoding="utf-8"), FILES[path][1])

@@ -34,9 +34,13 @@ SHOWN_LINES, OTHERS = 6, "others"
 ARCHIVED_LINES = 10
 ARCHIVE_INTERVAL_S = 300.0
 TIMEOUT_S = 60.0
-FAILURES = (OSError, ProbeError, sqlite3.Error)
+FAILURES = (OSError, ProbeError, ValueError, sqlite3.Error)
 SCHEMA = """CREATE TABLE IF NOT EXISTS peaks (step INTEGER, time INTEGER, graph TEXT, line TEXT, value REAL,
 PRIMARY KEY (step, time, graph, line)) WITHOUT ROWID"""
+# A day would otherwise have the highest lines of each of its hours, and an hour those of each run.
+TRIM = """DELETE FROM peaks WHERE (step, time, graph, line) IN (SELECT step, time, graph, line FROM (
+SELECT *, row_number() OVER (PARTITION BY time, graph ORDER BY value DESC, line DESC) AS place
+FROM peaks WHERE step = ? AND time >= ?) WHERE place > ?)"""
 
 
 class Period(NamedTuple):
@@ -142,11 +146,18 @@ class Graphs:
 
     @contextmanager
     def _transaction(self) -> Iterator[sqlite3.Connection]:
-        with closing(sqlite3.connect(self._archive)) as database, database:
-            # The unit may write no temporary file.
-            database.execute("PRAGMA temp_store = MEMORY")
-            database.execute(SCHEMA)
-            yield database
+        try:
+            with closing(sqlite3.connect(self._archive)) as database, database:
+                # The unit may write no temporary file.
+                database.execute("PRAGMA temp_store = MEMORY")
+                database.execute(SCHEMA)
+                yield database
+        except sqlite3.DatabaseError as error:
+            # The next run rebuilds the month from Prometheus. A full disk or a lock must not cost the year.
+            if getattr(error, "sqlite_errorname", "").startswith(("SQLITE_CORRUPT", "SQLITE_NOTADB")):
+                kept = self._archive.replace(self._archive.with_suffix(".corrupt"))
+                log(f"The archive of the graphs is corrupt, and begins anew. The old one is {kept}", WARNING)
+            raise
 
     def read(self, period: Period, now: float) -> dict[str, Any]:
         """Return the times of a period, and the graphs that have data in it."""
@@ -191,6 +202,7 @@ class Graphs:
                 "INSERT INTO peaks VALUES (?, ?, ?, ?, ?) ON CONFLICT DO UPDATE SET value = max(value, excluded.value)",
                 rows,
             )
+            database.executemany(TRIM, ((step, hours[0], ARCHIVED_LINES) for step in (HOUR, DAY)))
             # By count, because a clock that is wrong for a moment must not delete the year.
             database.executemany(
                 "DELETE FROM peaks WHERE step = ?1 AND time <= "

@@ -17,7 +17,8 @@ EXPORTER_SWITCHES = (*SERVER_SWITCHES, SCRAPERS)
 # The programs' usual ports are in the range of the VM consoles, and a site's own instances may use them.
 EXPORTER_PORT, NODE_EXPORTER_PORT, PROMETHEUS_PORT, ALERTMANAGER_PORT, GOSSIP_PORT = 2642, 2644, 2645, 2646, 2647
 
-# What Prometheus, Alertmanager and the exporters may use on a front-end, in MiB. The disk includes the write-ahead log.
+# What Prometheus, Alertmanager and the exporters may use on a front-end, in MiB. The disk includes the write-ahead log,
+# and the archive of the graphs, which has at most 107,000 short rows.
 MEMORY_MB, DISK_MB = 512, 1500
 
 

@@ -170,6 +170,10 @@ def test_status_page_requires_a_login(config, server, path, session):
     assert status(config, path, session) == 401
 
 
+def test_graphs_have_no_path_without_a_login(config, server):
+    assert (status(config, "/status/graphs/year", SESSION), status(config, "year", "")) == (200, 404)
+
+
 @settings(max_examples=100)
 @given(st.one_of(st.text(), st.binary().map(lambda raw: f"Basic {base64.b64encode(b':' + raw).decode()}")))
 def test_authorization_header_parses_to_a_printable_session_or_none(header):

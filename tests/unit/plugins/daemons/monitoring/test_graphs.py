@@ -101,6 +101,47 @@ def test_archive_stops_growing_after_a_year(churning, tmp_path):
     assert count == 366 * graphs.ARCHIVED_LINES
 
 
+def test_day_keeps_only_the_highest_lines_of_all_its_hours(churning, monkeypatch, tmp_path):
+    def query(_port, _graph, times):
+        return {
+            f"vm{at}-{number}": {at: at % DAY + number} for at in times if at > NOW - 2 * DAY for number in range(9)
+        }
+
+    monkeypatch.setattr(graphs, "query_peaks", query)
+    churning.archive(NOW)
+    with contextlib.closing(sqlite3.connect(tmp_path / "peaks.db")) as database:
+        found = database.execute("SELECT value FROM peaks WHERE step = ? AND time = ?", (DAY, NOW // DAY * DAY))
+        assert sorted(value for (value,) in found) == [22 * HOUR + 8, *range(23 * HOUR, 23 * HOUR + 9)]
+
+
+@pytest.mark.parametrize("intact", [0, 4096], ids=["header", "table"])
+def test_corrupt_archive_is_set_aside_and_rebuilt(churning, tmp_path, intact):
+    churning.archive(NOW)
+    before, archive = churning.read(PERIODS["month"], NOW), tmp_path / "peaks.db"
+    damaged = archive.read_bytes()[:intact].ljust(archive.stat().st_size, b"x")
+    archive.write_bytes(damaged)
+    with pytest.raises(graphs.FAILURES):
+        churning.archive(NOW)
+    churning.archive(NOW)
+    assert churning.read(PERIODS["month"], NOW) == before
+    assert (tmp_path / "peaks.corrupt").read_bytes() == damaged
+
+
+def test_full_disk_loses_no_peaks(churning, monkeypatch):
+    def connect(path, connect=sqlite3.connect):
+        database = connect(path)
+        # SQLite raises the limit to the present size.
+        database.execute("PRAGMA max_page_count = 1")
+        return database
+
+    churning.archive(NOW)
+    before = churning.read(PERIODS["year"], NOW - DAY)
+    monkeypatch.setattr(sqlite3, "connect", connect)
+    with pytest.raises(graphs.FAILURES, match="disk is full"):
+        churning.archive(NOW + 30 * DAY)
+    assert churning.read(PERIODS["year"], NOW - DAY) == before
+
+
 def test_clock_that_was_years_ahead_loses_no_peaks(churning):
     churning.archive(NOW)
     before = churning.read(PERIODS["year"], NOW - DAY)
