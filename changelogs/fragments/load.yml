@@ -7,6 +7,7 @@ bugfixes:
   - frontend - a slow start of oned is no longer ended after five minutes while it progresses, and causes no election.
   - api_gate, health_agent, leader_services - systemd no longer kills a program that is merely slow.
   - vm_failover - one slow response of Ceph no longer makes the node agent use a costlier check for a minute.
+  - monitoring - costly probes that timed out were repeated in every round, which could keep a busy host overloaded.
   - >-
     cli - ``nebula-ha status`` no longer reports "no service" because its own poll of a working zone timed out. On a busy
     cloud, its second round repeats fewer checks.

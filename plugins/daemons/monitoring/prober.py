@@ -22,12 +22,21 @@ from ...module_utils._gray.published import PROBER_SURVEY
 from ...module_utils._health import checks
 from ...module_utils._health.checks.patches import reprobe_patches
 from ...module_utils._health.checks.vms import read_mode
-from ...module_utils._health.probes import ProbeError, Probes, ProbeValues, run_probes, share_units
+from ...module_utils._health.probes import ProbeError, Probes, ProbeValues, is_timeout, run_probes, share_units
 from ...module_utils._health.store import Moment, Store
 from ..lib import resident
 from ..lib.files import write_json
 from ..lib.health.config import Config
-from ..lib.health.probing import INTERVAL_S, SLOW_S, ZONE_TIMEOUT_S, is_due, preload_rados, probe_zone, read_own_session
+from ..lib.health.probing import (
+    INTERVAL_S,
+    SLOW_S,
+    ZONE_TIMEOUT_S,
+    compute_backoff,
+    is_due,
+    preload_rados,
+    probe_zone,
+    read_own_session,
+)
 from ..lib.health.usage import probe_usage
 from ..lib.second_factor import needs_token
 from .ceph_load import probe_ceph_load
@@ -85,6 +94,7 @@ class Prober:
         if patches := self._probes.get("patches"):
             self._probes["patches"] = lambda: reprobe_patches(self._results.get("patches")), patches[1]
         self._ran = dict.fromkeys(self._probes, float("-inf"))
+        self._timeouts = dict.fromkeys(self._probes, 0)
         self._abandoned: dict[str, int] = {}
         self._session, self._needs_token = "", False
         self._configured = 0
@@ -99,12 +109,15 @@ class Prober:
             name: probe
             for name, probe in self._probes.items()
             if is_due(name, now - self._ran[name], self._results.get(name))
-            and now - self._ran[name] >= LOAD_S.get(name, 0.0)
+            and now - self._ran[name] >= LOAD_S.get(name, compute_backoff(name, self._timeouts[name]))
         }
         self._ran.update(dict.fromkeys(due, now))
         kept = {name: one for name, one in self._results.items() if name not in due}
         with share_units(self._abandoned):
             self._results = {**kept, **run_probes(due, self._abandoned)}
+        for name in due:
+            timed_out = is_timeout(self._results.get(name, {}).get("failure"))
+            self._timeouts[name] = self._timeouts[name] + 1 if timed_out else 0
         self._store.save(due, self._results, began)
         write_json(self._config.results, {"probed": time.monotonic(), "looks": self._results})
         if self._config.probes["frontend"]:

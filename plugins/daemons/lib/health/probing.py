@@ -38,6 +38,8 @@ SLOW_S = {
     # A BMC locks its account after repeated logins with a wrong password. Such errors are values, not failures.
     "bmcs": 900.0,
 }
+# A probe with at least this interval backs off after timeouts.
+COSTLY_S = 120.0
 # After a temporary error, the mail server is probed again before the missing heartbeat raises an alarm.
 TEMPORARY_S = 120.0
 # A mail server locks an account too, and may reset its count of failed logins only after a pause.
@@ -102,3 +104,12 @@ def is_due(name: str, age: float, result: Mapping[str, Any] | None) -> bool:
         return age >= REJECTED_LOGIN_S
     # A disk that is struggling must not get further commands in every round.
     return (failed and name != "smart") or age >= SLOW_S.get(name, 0.0)
+
+
+def compute_backoff(name: str, timeouts: int) -> float:
+    """Return the pause of a costly probe that has timed out so often in a row.
+
+    A busy host would otherwise run all such probes in every round, which keeps it busy.
+    """
+    interval = SLOW_S.get(name, 0.0)
+    return min(interval, INTERVAL_S * (2.0 ** min(timeouts - 1, 8) - 1)) if interval >= COSTLY_S else 0.0

@@ -51,6 +51,7 @@ INCONCLUSIVE = {
     "backup": "the backup service",
     "certificate": "the certificate",
     "gateway": "the gateways",
+    "image_sandboxes": "the sandboxes of imports",
     "ldap": "the directories",
     "monitoring": "the monitoring services",
     "names": "the nodes' names",

@@ -151,6 +151,32 @@ def test_expensive_probes_run_at_a_longer_interval_unless_they_failed(name, age,
     assert prober.is_due(name, age, {"failure": failure}) == due
 
 
+@pytest.mark.parametrize(
+    ("name", "failure", "times"),
+    [
+        ("image_sandboxes", "no response within 20 s", [0, 20, 40, 100, 240, 540]),
+        ("image_sandboxes", "not confined", range(0, 600, 20)),
+        ("ceph", "no response within 20 s", range(0, 600, 20)),
+    ],
+)
+def test_only_costly_probes_back_off_and_only_after_timeouts(config, monkeypatch, name, failure, times):
+    ran, now = [], 0
+
+    def run_probes(due, _abandoned):
+        ran.extend(now for _name in due)
+        return {one: {"failure": failure} for one in due}
+
+    moment = prober.Moment.now()
+    monkeypatch.setattr(prober.checks, "probes", lambda _options: {name: (dict, TIMEOUT_S)})
+    monkeypatch.setattr(prober, "run_probes", run_probes)
+    monkeypatch.setattr(prober.Moment, "now", lambda: moment._replace(time=now))
+    probing = prober.Prober(replace(config, probes=complete_probes({})))
+    while now < 600:
+        probing.run_once()
+        now += 20
+    assert ran == list(times)
+
+
 def test_vm_poll_interval_grows_with_the_vm_count():
     result = {"failure": None, "status": {"vms": [{}] * 2000}}
     assert [prober.is_due("protection", age, result) for age in (20, 100)] == [False, True]

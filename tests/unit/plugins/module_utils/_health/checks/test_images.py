@@ -22,3 +22,8 @@ def test_failed_sandbox_degrades_its_front_end():
 
 def test_cases_cover_every_health_problem_code_and_its_suggested_fixes():
     assert_catalog_is_covered(CASES, images.KINDS)
+
+
+def test_slow_start_of_a_sandbox_is_not_reported_as_its_failure():
+    slow = probe_returns("fe2", "image_sandboxes", failure="no response within 20.5 s")
+    assert_reported(Case(slow, {"probe_timeout": ["fe2"]}, "degraded", ("fe2", "degraded", "check timed out"), []))
