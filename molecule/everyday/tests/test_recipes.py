@@ -2,6 +2,7 @@
 
 import base64
 import dataclasses
+import json
 import re
 import secrets
 import shlex
@@ -13,7 +14,7 @@ import pytest
 from tests.support.client.fireedge import FireEdgeUser
 from tests.support.client.rpc import call, request
 from tests.support.everyday.gateways import MANUAL
-from tests.support.everyday.settings import VIEWERS
+from tests.support.everyday.settings import GROUPS, VIEWERS
 from tests.support.everyday.tenant import RefusedError, temporary_tenant, to_xml
 from tests.support.guests.cloud import ALL, ALL_OWNERS, POWEROFF, RUNNING, TEMPLATE, Guest
 from tests.support.tenants.users import list_ids
@@ -42,7 +43,10 @@ def open_with(site, user, url, method="GET"):
 
 
 @pytest.fixture(scope="module")
-def viewer(site):
+def viewer(site, operator):
+    if VIEWERS not in list_ids(site, "group"):
+        variables = json.dumps({"one_groups": {**GROUPS, VIEWERS: {}}})
+        operator.run("site", "--tags=resources", f"--extra-vars={variables}").must_succeed()
     with temporary_tenant(site, "test_recipes-viewer", VIEWERS) as user:
         yield user
 
@@ -115,9 +119,10 @@ def test_token_works_until_its_expiry_and_cannot_outlast_it(site, stranger):
     assert (mode, len(token)) == ("600", 64)
     expiry = int(robot.read("user", -1).findtext("LOGIN_TOKEN/EXPIRATION_TIME"))
     robot.call("one.template.delete", robot.call("one.template.allocate", to_xml({"NAME": "by-token"})))
-    for method, *arguments in (("one.user.login", stranger.name, "", -1, -1), ("one.user.passwd", stranger.id, "new")):
-        with pytest.raises(AssertionError, match="with an expiry cannot"):
-            robot.call(method, *arguments)
+    call(site.api, "one.user.login", (session, stranger.name, "", -1, -1), 20, site.ca)
+    assert all(0 < int(end.text) <= expiry for end in stranger.read("user", -1).iter("EXPIRATION_TIME"))
+    with pytest.raises(AssertionError, match="with an expiry cannot"):
+        robot.call("one.user.passwd", stranger.id, "new")
     assert FireEdgeUser(site.web, site.ca).login(session) != 200 and time.time() < expiry
 
     def is_accepted():
