@@ -87,7 +87,11 @@ def test_viewer_changes_nothing(viewer, vm):
 
 
 def test_viewer_gets_neither_the_log_nor_the_consoles_address(viewer, vm):
-    assert [user.web.send("GET", f"vm/{vm.id}/logs", {}).status for user in (vm.owner, viewer)] == [200, 403]
+    def ask_for_log():
+        return [user.web.send("GET", f"vm/{vm.id}/logs", {}).status for user in (vm.owner, viewer)]
+
+    # The leader's log takes a moment to reach the web hosts.
+    assert wait_for(ask_for_log, lambda statuses: statuses[0] == 200, 60, 1) == [200, 403]
     path, port = f"vm/{vm.id}/guacamole/vnc?download=true", vm.read().findtext("TEMPLATE/GRAPHICS/PORT")
     owners, viewers = (base64.b64decode(user.send("GET", path)).decode() for user in (vm.owner, viewer))
     assert port in owners and port not in viewers and SECRET[:8] not in viewers
