@@ -8,8 +8,8 @@ minor_changes:
 security_fixes:
   - >-
     API gate - a login token could outlast its expiry. Outside the group oneadmin, **a token with an expiry can no longer
-    create a token, change its account's password or log in to the web interface**. After ``oneuser login``, run
-    ``oneuser token-create NAME``, which asks for the password, and change the password in the web interface.
+    renew itself, change its account's password or log in to the web interface**. A token that it creates expires before
+    it. To renew, run ``oneuser login NAME``, which asks for the password. Change the password in the web interface.
   - >-
     API gate - any user could obtain the zone's encryption key, and with it decrypt each encrypted attribute that the user
     could see, now or earlier. Through FireEdge, any user could also read the credentials in the attributes of hosts and

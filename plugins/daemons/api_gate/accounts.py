@@ -102,7 +102,8 @@ def read_groups(user: str, secret: str) -> frozenset[int]:
     return groups
 
 
-def is_expiring_token(user: ElementTree.Element, secret: str) -> bool:
-    """Return whether the secret that oned has accepted is a login token with an expiry."""
+def read_token_expiry(user: ElementTree.Element, secret: str) -> int | None:
+    """Return when the secret that oned has accepted expires, if it is a login token with an expiry."""
     tokens = (token for token in user.iterfind("LOGIN_TOKEN") if token.findtext("TOKEN") == secret)
-    return any(token.findtext("EXPIRATION_TIME", "-1") != "-1" for token in tokens)
+    expiries = (int(token.findtext("EXPIRATION_TIME", "-1")) for token in tokens)
+    return next((expiry for expiry in expiries if expiry != -1), None)

@@ -42,6 +42,8 @@ OWN, ALL = -3, -1
 MAX_DELAYED = 16
 ADMISSION_AGE_S, STATUS_AGE_S = 10.0, 60.0
 MAX_PAUSE_S, STATUS_WAIT_S, TOKEN_WAIT_S = 5.0, 1.0, 5.0
+# oned starts a token's time later than the gate computes it, so a chain of tokens could otherwise gain time.
+TOKEN_MARGIN_S = 10
 
 
 class Client(NamedTuple):
@@ -229,7 +231,7 @@ class Admission:
         """Yield the call to forward, or raise Refusal."""
         lookups = self.prepare_lookups(client, caller)
         await self.check_second_factor(client, caller, lookups)
-        await _check_expiring_token(client, call, lookups)
+        call = await _limit_expiring_token(client, call, lookups)
         if await self.is_viewer(client, caller, lookups):
             account = await lookups.read_account()
             if not viewers.is_own_call(call, caller.user, account):
@@ -364,17 +366,23 @@ class Admission:
             await self._read_directory(STATUS_AGE_S)
 
 
-async def _check_expiring_token(client: Client, call: Call, lookups: Lookups) -> None:
+async def _limit_expiring_token(client: Client, call: Call, lookups: Lookups) -> Call:
     """Keep a login token from outlasting its expiry. An administrator's could simply create an account."""
+    seconds = call.number(3) if call.method == "one.user.login" else None
     if client.is_web_login:
         action = "log in to the web interface"
-    elif call.method == "one.user.login" and call.number(3):
-        action = "create another token"
+    elif seconds:
+        action = "create another token in its last seconds"
     elif call.method == "one.user.passwd" and call.number(1) in (SELF, (await lookups.read_account()).number):
         action = "change its account's password"
     else:
-        return
+        return call
     account = await lookups.read_account()
-    if account.has_expiring_token and not account.is_administrator:
-        message = f"Not authorized. A login token with an expiry cannot {action}. Use the password."
-        raise Refusal(message, AUTHORIZATION)
+    if account.token_expiry is None or account.is_administrator:
+        return call
+    left = int(account.token_expiry - time.time() - TOKEN_MARGIN_S)
+    if seconds and left > 0:
+        # Without a user name, `oneuser login` calls with the current token. oned shortens likewise, to MAX_TOKEN_TIME.
+        granted = calls.to_value(seconds if 0 < seconds < left else left)
+        return Call(call.method, (*call.values[:3], granted, *call.values[4:]))
+    raise Refusal(f"Not authorized. A login token with an expiry cannot {action}. Use the password.", AUTHORIZATION)

@@ -14,7 +14,7 @@ from ...module_utils._resources.viewer_group import is_viewer
 from ..lib.second_factor import needs_token
 from ..lib.user_input import documents
 from ..lib.user_input.calls import AUTHENTICATION, AUTHORIZATION, NOT_FOUND, Refusal
-from .accounts import ADMIN_GROUP, is_expiring_token, read_groups
+from .accounts import ADMIN_GROUP, read_groups, read_token_expiry
 from .upstream import Upstream
 
 SELF = -1
@@ -32,7 +32,7 @@ class Account(NamedTuple):
     # The group of the objects that the session creates.
     group: int
     is_viewer: bool = False
-    has_expiring_token: bool = False
+    token_expiry: int | None = None
 
 
 class Stored(NamedTuple):
@@ -73,7 +73,7 @@ class Lookups:
                 needs_token(document, secret),
                 group,
                 is_viewer(document),
-                is_expiring_token(document, secret),
+                read_token_expiry(document, secret),
             )
             self._is_authenticated = True
         return self._account
