@@ -10,6 +10,7 @@ from collections.abc import Callable, Collection
 from typing import NamedTuple
 from xml.etree.ElementTree import Element
 
+from ...module_utils._resources.viewer_group import VIEWER_GROUP
 from ..lib.user_input import documents, templates
 from ..lib.user_input.calls import AUTHORIZATION, Call, Refusal
 from ..lib.user_input.variables import CDATA_END
@@ -44,6 +45,7 @@ def _assigns_server_driver(call: Call) -> bool:
 PRIVILEGES = (
     Privilege(_assigns_server_driver, "assign this authentication driver"),
     Privilege(lambda call: _RAW.fullmatch(call.method), "access the database's records"),
+    Privilege(lambda call: call.method == "one.group.allocate" and call.string(1) == VIEWER_GROUP, "create this group"),
     Privilege(
         lambda call: call.method == "one.vm.updatenic" and call.number(4) != APPEND,
         "replace a NIC's bandwidth limits. Append to its attributes instead",

@@ -11,5 +11,9 @@ VIEWER_GROUP = "nebula-ha-viewers"
 
 
 def is_viewer(user: Element) -> bool:
-    """Return whether a user has it as the primary group, and is no administrator."""
-    return user.findtext("GNAME") == VIEWER_GROUP and all(group.text != "0" for group in user.iterfind("GROUPS/ID"))
+    """Return whether a user is enabled, and in this group alone.
+
+    oned accepts a disabled user's web session. With a second group, a token could be confined to that one.
+    """
+    is_member = user.findtext("GNAME") == VIEWER_GROUP and len(user.findall("GROUPS/ID")) == 1
+    return is_member and user.findtext("ENABLED") == "1"

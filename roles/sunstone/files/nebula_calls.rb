@@ -2,7 +2,7 @@
 # Written by nebula.ha.sunstone: tells the API gate for whom Sunstone calls oned and OneFlow.
 #
 # Every API client counts as one with typed credentials, which the gate never admits as a server account, unless Sunstone generated its
-# token. Sunstone calls OneFlow only with such tokens.
+# token. Sunstone calls OneFlow only with such tokens. A VM that the gate shows to a viewer gives no access to its log.
 
 require 'net/http'
 require 'resolv'
@@ -45,9 +45,17 @@ class NebulaCalls
       super.tap { |client| client.instance_variable_get(:@server).http_header_extra.delete(TYPED) }
     end
   end
+
+  module Logs
+    def get_vm_log(id)
+      vm = retrieve_resource('vm', id)
+      OpenNebula.is_error?(vm) || vm['NEBULA_HA_REDACTED'] ? [404, nil] : super
+    end
+  end
 end
 
 Net::HTTP.prepend(NebulaCalls::Address)
 OpenNebula::Client.prepend(NebulaCalls::Typed)
 CloudAuth.prepend(NebulaCalls::Generated)
+SunstoneServer.prepend(NebulaCalls::Logs)
 Sinatra::Application.use(NebulaCalls)

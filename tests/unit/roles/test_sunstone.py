@@ -57,11 +57,18 @@ module OpenNebula
   end
 end
 CloudAuth = Class.new { def client(user) = OpenNebula::Client.new(user, 'another endpoint') }
+class SunstoneServer
+  def get_vm_log(_id) = [200, 'log']
+  private def retrieve_resource(_kind, id) = [{}, { 'NEBULA_HA_REDACTED' => 'YES' }, :error][id]
+end
+def OpenNebula.is_error?(value) = value == :error
 module Sinatra
   Application = Rack::Builder.new
 end
 $conf = { one_xmlrpc: API.addr[1], nebula_balancers: '192.0.2.1,192.0.2.2' }
 load ARGV[0]
+"""
+HEADERS_SCRIPT = """
 Sinatra::Application.run(->(env) { env['client'].call })
 own, typed = CloudAuth.new.client('alice'), OpenNebula::Client.new('alice:password')
 [[typed, '192.0.2.2', '192.0.2.7'], [own, '192.0.2.2', '192.0.2.8'], [own, '192.0.2.9', '192.0.2.7'],
@@ -73,12 +80,18 @@ puts typed.call
 
 
 def test_calls_name_the_client_and_whether_it_typed_the_credentials() -> None:
-    command = ["ruby", "-e", CALLS_SCRIPT, str(ROLES / "sunstone/files/nebula_calls.rb")]
+    command = ["ruby", "-e", CALLS_SCRIPT + HEADERS_SCRIPT, str(ROLES / "sunstone/files/nebula_calls.rb")]
     assert subprocess.check_output(command, text=True).splitlines() == [
         "X-Forwarded-For: 192.0.2.7, X-Nebula-Typed: 1",
         *(f"X-Forwarded-For: 192.0.2.{number}" for number in (8, 9, 1, 2)),
         "X-Nebula-Typed: 1",
     ]
+
+
+def test_viewer_gets_no_vm_log() -> None:
+    script = CALLS_SCRIPT + "puts (0..2).map { |id| SunstoneServer.new.get_vm_log(id).first }"
+    command = ["ruby", "-e", script, str(ROLES / "sunstone/files/nebula_calls.rb")]
+    assert subprocess.check_output(command, text=True).split() == ["200", "404", "404"]
 
 
 def test_concurrent_uploads_leave_space_for_the_database(tmp_path: Path) -> None:

@@ -14,7 +14,13 @@ from ansible_collections.nebula.ha.plugins.module_utils._resources.viewer_group 
 from tests.unit.plugins.daemons.api_gate.conftest import describe_user
 
 VIEWER, ONEADMIN, OWN_ID = "carol:right", "oneadmin:right", len("carol")
-ACCOUNTS = {"carol": (VIEWER_GROUP, [102]), "anna": (VIEWER_GROUP, [102, 0]), "alice": ("red", [100, 102])}
+ACCOUNTS = {
+    "carol": (VIEWER_GROUP, [102]),
+    "disabled": (VIEWER_GROUP, [102]),
+    "anna": (VIEWER_GROUP, [102, 0]),
+    "bob": (VIEWER_GROUP, [102, 100]),
+    "alice": ("red", [100, 102]),
+}
 VM = """<VM><ID>9</ID><NAME>a &amp; é</NAME><MONITORING><NETRX_BW>5</NETRX_BW></MONITORING><LATER>hidden</LATER>
 <TEMPLATE><CPU><![CDATA[1]]></CPU><CONTEXT><NAME>hidden</NAME></CONTEXT><GRAPHICS><PORT>hidden</PORT></GRAPHICS>
 <DISK><SIZE>8</SIZE><CEPH_SECRET>hidden</CEPH_SECRET></DISK><USER>hidden</USER></TEMPLATE>
@@ -25,7 +31,8 @@ VM = """<VM><ID>9</ID><NAME>a &amp; é</NAME><MONITORING><NETRX_BW>5</NETRX_BW><
 def accounts(oned):
     def describe(name):
         primary, groups = ACCOUNTS.get(name, ("oneadmin", [0]))
-        return [True, describe_user(name, "core", groups).replace("<NAME>", f"<GNAME>{primary}</GNAME><NAME>"), 0]
+        fields = f"<GNAME>{primary}</GNAME><ENABLED>{int(name != 'disabled')}</ENABLED>"
+        return [True, describe_user(name, "core", groups).replace("<NAME>", f"{fields}<NAME>"), 0]
 
     oned.documents["one.user.info", -1], oned.result = describe, [True, VM, 0]
 
@@ -46,10 +53,34 @@ def test_each_read_needs_the_viewers_password(gate, oned):
     assert len(oned.received) == 1
 
 
+def test_removed_member_loses_the_view_at_once(gate, oned, monkeypatch):
+    monkeypatch.setitem(ACCOUNTS, "dave", ACCOUNTS["carol"])
+    assert "hidden" not in gate.call("one.vm.info", "dave:right", 9)[1]
+    monkeypatch.setitem(ACCOUNTS, "dave", ("red", [100]))
+    gate.call("one.vm.info", "dave:right", 9)
+    assert [call[1] for call in oned.received] == [ONEADMIN, "dave:right"]
+
+
+def test_only_an_administrator_creates_the_group(gate, oned):
+    assert gate.call("one.group.allocate", "alice:right", VIEWER_GROUP)[2] == 512
+    gate.call("one.group.allocate", "alice:right", "blue")
+    gate.call("one.group.allocate", ONEADMIN, VIEWER_GROUP)
+    assert [call[1:] for call in oned.received] == [("alice:right", "blue"), (ONEADMIN, VIEWER_GROUP)]
+
+
+def test_others_pay_no_lookup_for_each_request(gate, oned):
+    asked, describe = [], oned.documents["one.user.info", -1]
+    oned.documents["one.user.info", -1] = lambda name: asked.append(name) or describe(name)
+    for number in range(10):
+        gate.call("one.system.version", f"serveradmin:alice:token{number}", service=True)
+    assert len(asked) <= 2 and len(oned.received) == 10
+
+
 def test_every_other_method_is_refused(gate, oned):
     writes = [method for method in METHODS if not is_read(method.removeprefix("one."))]
     for method in (*writes, "one.hooklog.info", "one.system.sqlquery", "one.host.status", "one.later.info"):
         assert gate.call(method, VIEWER, 9)[2] == 512, method
+    assert not gate.call("system.multicall", VIEWER)[0]
     assert len(writes) > 100 and oned.received == []
 
 
@@ -79,6 +110,9 @@ def test_viewer_manages_the_own_login(gate, oned):
     [
         ("alice:right", {}),
         ("anna:right", {}),
+        ("bob:scoped", {}),
+        ("serveradmin:bob:100:token", {"service": True}),
+        ("serveradmin:disabled:token", {"service": True}),
         ("serveradmin:carol:token", {"service": True, "path": "/onegate/RPC2"}),
         ("serveradmin:carol:token", {"service": True, "path": "/oneflow/RPC2"}),
     ],

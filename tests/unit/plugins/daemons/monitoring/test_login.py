@@ -32,7 +32,8 @@ class Gate(BaseHTTPRequestHandler):
             self.server.holding.set()
             self.server.release.wait()
         group = self.server.groups.get(session)
-        user = f"<USER><GNAME>{GROUP_NAMES.get(group)}</GNAME><GROUPS><ID>{group}</ID></GROUPS></USER>"
+        groups = f"<GNAME>{GROUP_NAMES.get(group)}</GNAME><GROUPS><ID>{group}</ID></GROUPS>"
+        user = f"<USER>{groups}<ENABLED>1</ENABLED></USER>"
         reply = [True, user] if group else [False, "no", self.server.errno]
         body = xmlrpc.client.dumps((reply,), methodresponse=True).encode()
         self.send_response_only(200)
