@@ -15,7 +15,8 @@ def list_faults(status):
 
 
 def read_screen(site, host):
-    return site.shell(host, f"nebula-ha status --timeout={TIMEOUT_S} || true", 4 * TIMEOUT_S)
+    """The exit status 1 means degraded."""
+    return site.shell(host, f"nebula-ha status --timeout={TIMEOUT_S} || test $? = 1", 4 * TIMEOUT_S)
 
 
 @pytest.fixture

@@ -10,7 +10,7 @@ from typing import Any
 
 from ...module_utils._health.checks.vms import read_mode
 from ...module_utils._health.model import PARTS
-from ...module_utils._health.reports.grouping import group_problems
+from ...module_utils._health.reports.grouping import group_problems, omit_planned
 from ...module_utils._health.reports.terminal import format_problems, format_table
 from ...module_utils._health.vm_protection import abridge
 from ...module_utils._punctuation import make_printable
@@ -108,8 +108,7 @@ def _describe_host(host: Mapping[str, Any]) -> str:
 
 
 def _find_unreachable(status: Status) -> set[str]:
-    unplanned = (one for one in status["problems"] if "planned" not in one)
-    return {one["machine"] for one in unplanned if one["code"] == "machine_unreachable"}
+    return {one["machine"] for one in omit_planned(status["problems"]) if one["code"] == "machine_unreachable"}
 
 
 def _select_problems(status: Status) -> list[Mapping[str, Any]]:
@@ -117,7 +116,7 @@ def _select_problems(status: Status) -> list[Mapping[str, Any]]:
     unreachable = _find_unreachable(status)
     return [
         one
-        for one in status["problems"]
+        for one in omit_planned(status["problems"])
         if one["machine"] not in unreachable
         or one["code"] not in ("server_unreachable", "ceph_daemon_down", "ceph_osd_down")
     ]

@@ -63,14 +63,17 @@ def mark_planned(view: View, work: Sequence[dict[str, Any]], problems: Sequence[
         return problems
     hosts = [one["host"] for one in work if one["kind"] == MAINTENANCE]
     status = vms.get_status(view)
-    unprotected = {str(vm): vm for vm in vms.list_vms(view, status["vms"] if status else ()) if vm.state == UNPROTECTED}
+    guests = vms.list_vms(view, status["vms"] if status else ())
+    unprotected = {str(vm): vm for vm in guests if vm.state == UNPROTECTED}
+    occupied = {vm.node for vm in guests}
     storage = _find_absent_storage(view, hosts, problems)
 
     def mark(problem: Problem) -> Problem:
         vm = unprotected.get(problem.vm)
         if problem.code == "ha_paused" or (vm and vm.cause == "paused"):
             return replace(problem, planned=PAUSE)
-        if problem.effect_of:
+        # `maintain` reboots no host that still has VMs, and a disabled node is not fenced.
+        if problem.effect_of or (problem.code == "machine_unreachable" and problem.machine in occupied):
             return problem
         if problem.machine in hosts and problem.code in OWN_EFFECTS:
             # After a second failure, the return of this host is the way to regain the quorum.

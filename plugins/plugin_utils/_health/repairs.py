@@ -10,14 +10,14 @@ from typing import Any
 
 from ansible_collections.nebula.ha.plugins.module_utils._health.checks import KINDS
 from ansible_collections.nebula.ha.plugins.module_utils._health.problems import YOU
-from ansible_collections.nebula.ha.plugins.module_utils._health.reports.grouping import group_problems
+from ansible_collections.nebula.ha.plugins.module_utils._health.reports.grouping import group_problems, omit_planned
 
 MANUAL = frozenset(code for code, kind in KINDS.items() if kind.repair is YOU)
 
 
 def repair_lines(verdict: Mapping[str, Any]) -> list[str]:
     """List the problems that will be repaired, then the remaining ones with their next steps."""
-    problems: Sequence[Mapping[str, Any]] = group_problems(verdict["problems"])
+    problems: Sequence[Mapping[str, Any]] = group_problems(omit_planned(verdict["problems"]))
     repaired = [problem for problem in problems if problem["code"] not in MANUAL]
     manual = [problem for problem in problems if problem["code"] in MANUAL]
     lines = [str(verdict["sentence"])]

@@ -11,10 +11,15 @@ from typing import Any
 from ..vm_protection import NAMED, abridge
 
 
+def omit_planned(problems: Sequence[Mapping[str, Any]]) -> list[Mapping[str, Any]]:
+    """Return the problems that no planned work explains. Alerts need all: they fire when the work's silence ends."""
+    return [one for one in problems if "planned" not in one]
+
+
 def group_problems(problems: Sequence[Mapping[str, Any]], limit: int = NAMED) -> list[Mapping[str, Any]]:
-    """Return the problems that no planned work explains, with one entry per reason that names at most `limit` VMs."""
+    """Return the problems in their order, with one entry per reason that names at most `limit` VMs."""
     groups: dict[object, list[Mapping[str, Any]]] = {}
-    for number, problem in enumerate(one for one in problems if "planned" not in one):
+    for number, problem in enumerate(problems):
         key = (problem["severity"], _predicate(problem), problem["next_step"]) if problem.get("vm") else number
         groups.setdefault(key, []).append(problem)
     return [_merge(group, limit) if len(group) > 1 else group[0] for group in groups.values()]

@@ -19,7 +19,7 @@ from ..checks.room import format_size
 from ..model import PARTS
 from ..problems import counted
 from .diagram import render_diagram
-from .grouping import group_problems
+from .grouping import group_problems, omit_planned
 from .terminal import protection_lines
 
 POLICY = "default-src 'none'; style-src 'unsafe-inline'; img-src data:"
@@ -97,7 +97,7 @@ def render_summary(verdict: Mapping[str, Any]) -> str:
         f'<p class="dim">{escape(str(verdict["at"]))}{_package(verdict)}</p></header>'
         f"<p><b>{escape(_shorten_verdict(verdict))}</b></p><p>{escape(' '.join(protection_lines(verdict)))}</p>"
         + _list(planned)
-        + _problems(verdict["problems"])
+        + _problems(omit_planned(verdict["problems"]))
         + _room(verdict["room"])
     )
 

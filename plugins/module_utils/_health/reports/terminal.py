@@ -11,7 +11,7 @@ from typing import Any
 from ..._punctuation import end_sentence, make_printable
 from ..model import PARTS
 from ..vm_protection import DOWN, PROTECTED, VmStatus, abridge, summarize_protection
-from .grouping import group_problems
+from .grouping import group_problems, omit_planned
 
 MARKS = {"fatal": "!!", "warning": "!", "advice": "-"}
 NUMERIC = ("ID", "TERM", "INDEX", "LAG")
@@ -34,7 +34,7 @@ def cloud_lines(verdict: Mapping[str, Any]) -> list[str]:
     lines += format_table([_host_row(host) for host in verdict["machines"]])
     zone = verdict["zone"] or {}
     lines += format_table([_row(server, zone.get("zone_id") is not None) for server in zone.get("servers") or []])
-    lines += format_problems(group_problems(verdict["problems"]))
+    lines += format_problems(group_problems(omit_planned(verdict["problems"])))
     labels = {"Web": "web", "API": "api", "Reads": "reads", "OneFlow": "flow", "OneGate": "gate"}
     labels |= {"Leader": "leader", "Active LB": "holder"}
     found = [f"{title:<13}{verdict[key]}" for title, key in labels.items() if verdict[key]]

@@ -3,6 +3,8 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+
 import pytest
 from ansible_collections.nebula.ha.plugins.module_utils._health.reports.terminal import cloud_lines
 from ansible_collections.nebula.ha.plugins.plugin_utils._health.next_steps import Start, next_lines
@@ -101,6 +103,12 @@ def test_gates_and_alerts_see_the_same_problems_as_without_the_record():
 def test_second_fault_is_still_named(fault, codes):
     found = report(STOPPED, MARKED, fault)
     assert (list_shown(found), found["headline"], cloud_lines(found)[1]) == (codes, "degraded", LINE)
+
+
+def test_failure_of_a_host_that_still_has_vms_is_not_planned():
+    stayed = status(replace(WEB, node="fe3").unprotected("disabled", "runs on fe3, which is disabled"))
+    found = report(STOPPED, MARKED, stayed, lambda scenario: scenario.unreachable("fe3"))
+    assert (list_shown(found), found["headline"]) == (["machine_unreachable", "vm_unprotected"], "degraded")
 
 
 def test_advice_that_the_maintenance_does_not_explain_is_kept():
