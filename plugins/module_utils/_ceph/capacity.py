@@ -55,6 +55,15 @@ class Loss:
     fill: float
 
 
+def estimate_unreported(usage: Any) -> Any:
+    """Complete `osd df tree`: a manager that starts while an OSD is down gives that no size. Weights are in TiB."""
+    osds = [node for node in usage["nodes"] if node["type"] == "osd"]
+    fill = sum(node["kb_used"] for node in osds) / (sum(node["kb"] for node in osds) or 1)
+    sizes = {node["id"]: int(node["crush_weight"] * 2**30) for node in osds if not node["kb"]}
+    known = {number: {"kb": size, "kb_used": int(size * fill)} for number, size in sizes.items()}
+    return {"nodes": [node | known.get(node["id"], {}) for node in usage["nodes"]]}
+
+
 def parse_disks(usage: Any) -> list[Disk]:
     """Read the OSDs that are in from the output of `osd df tree`. One that is down keeps its last reported usage."""
     parents = {child: node for node in usage["nodes"] for child in node.get("children", ())}

@@ -7,7 +7,8 @@ from __future__ import annotations
 
 import importlib
 import json
-from collections.abc import Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping
+from contextlib import contextmanager, suppress
 from typing import Any
 
 from ..._fencing.ceph_blocklist import LIST_COMMAND, Blocklist
@@ -39,42 +40,60 @@ KINDS = {
 }
 
 
-def _query_monitors(options: probes.Options, prefix: str, output_format: str) -> str:
-    """Return the monitors' response to a query, as the cloud's Ceph user.
+@contextmanager
+def _connect(options: probes.Options) -> Iterator[Callable[..., str]]:
+    """Yield a function that returns the monitors' response to a query, as the cloud's Ceph user.
 
     The ceph command needs twenty times the CPU time of its library, which can be too long for the timeout on a busy
     host. It serves only interpreters that lack python3-rados.
     """
     timeout = str(int(options["timeout"]))
+
+    def run(prefix: str, output_format: str, **arguments: str) -> str:
+        access = ["--conf", options["conf"], "--id", options["user"], "--connect-timeout", timeout]
+        return probes.output("ceph", *access, *prefix.split(), *arguments.values(), "--format", output_format)
+
+    def query(prefix: str, output_format: str, **arguments: str) -> str:
+        command = json.dumps({"prefix": prefix, "format": output_format, **arguments})
+        status, output, error = cluster.mon_command(command, b"")
+        if status:
+            raise probes.ProbeError(f"ceph: {error or f'error {-status}'}")
+        return str(output.decode())
+
     try:
         rados = importlib.import_module("rados")
     except ImportError:
-        access = ["--conf", options["conf"], "--id", options["user"], "--connect-timeout", timeout]
-        return probes.output("ceph", *access, *prefix.split(), "--format", output_format)
+        yield run
+        return
     settings = {"client_mount_timeout": timeout}
     try:
         with rados.Rados(rados_id=options["user"], conffile=options["conf"], conf=settings) as cluster:
-            status, output, error = cluster.mon_command(json.dumps({"prefix": prefix, "format": output_format}), b"")
+            yield query
     except rados.Error as cause:
         raise probes.ProbeError(f"ceph: {cause}") from None
-    if status:
-        raise probes.ProbeError(f"ceph: {error or f'error {-status}'}")
-    return str(output.decode())
 
 
 def probe_blocklist(options: probes.Options) -> probes.ProbeValues:
     """Read the addresses and ranges on Ceph's blocklist."""
-    return {"networks": list(Blocklist.parse(_query_monitors(options, " ".join(LIST_COMMAND), "plain")).networks)}
+    with _connect(options) as query:
+        return {"networks": list(Blocklist.parse(query(" ".join(LIST_COMMAND), "plain")).networks)}
 
 
 def probe_ceph(options: probes.Options) -> probes.ProbeValues:
-    """Read the pool's used and free space."""
+    """Read the pool's used and free space, and the room for new data."""
     pool = options["pool"]
-    message = json.loads(_query_monitors(options, "df", "json"))
-    of = {one["name"]: one["stats"] for one in message["pools"]}
-    if pool not in of:
-        raise probes.ProbeError(f"the pool {pool} does not exist")
-    return {"pool": pool, "used": of[pool]["stored"], "free": of[pool]["max_avail"]}
+    with _connect(options) as query:
+        of = {one["name"]: one["stats"] for one in json.loads(query("df", "json", detail="detail"))["pools"]}
+        if pool not in of:
+            raise probes.ProbeError(f"the pool {pool} does not exist")
+        # max_avail ignores the pool's quota, and counts only the replicas that exist now.
+        stats, limits = of[pool], [of[pool]["max_avail"]]
+        if stats.get("quota_bytes"):
+            limits.append(max(stats["quota_bytes"] - stats["stored"], 0))
+        with suppress(probes.ProbeError, KeyError, ValueError):
+            size = json.loads(query("osd pool get", "json", pool=pool, var="size"))["size"]
+            limits.append(stats["avail_raw"] // size)
+    return {"pool": pool, "used": stats["stored"], "free": stats["max_avail"], "room": min(limits)}
 
 
 def ceph(view: View) -> Iterator[Problem]:

@@ -197,7 +197,8 @@ def _probe_capacity(cluster: Any) -> probes.ProbeValues:
         usage = _query(cluster, "osd df", output_method="tree")
         osd_map, rules, pool_usage = (_query(cluster, prefix) for prefix in CAPACITY_QUERIES)
         fullest = summarize_fullest(osd_map, usage, float(cluster.conf_get("osd_failsafe_full_ratio")))
-        room = capacity.predict_room(capacity.parse_disks(usage), osd_map, rules, pool_usage)
+        disks = capacity.parse_disks(capacity.estimate_unreported(usage))
+        room = capacity.predict_room(disks, osd_map, rules, pool_usage)
         return {**summarize_capacity(osd_map, rules, pool_usage, usage), **fullest, "room": room}
     return {}
 

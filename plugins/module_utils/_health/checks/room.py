@@ -110,10 +110,11 @@ def _describe(cluster: Mapping[str, Any]) -> str:
 
 def _list_storage(view: View) -> Iterator[dict[str, Any]]:
     if pool := ceph.read_pool(view):
-        # Of an existing cluster, only Ceph's own figure is known, which allows for replicas and the full ratio.
+        # Only the cloud's own cluster gives a figure that allows for restoring the replicas of a host.
         limits = (host.value(ceph_cluster.PROBE, "room", {}).get(pool["pool"]) for host in view.machines)
-        limit = next((one for one in limits if one is not None), pool["free"])
-        yield _forecast(view, POOL, pool["used"] + pool["free"], pool["free"], min(limit, pool["free"]))
+        free = pool.get("room", pool["free"])
+        limit = next((one for one in limits if one is not None), free)
+        yield _forecast(view, POOL, pool["used"] + pool["free"], free, min(limit, free))
     share = next((host for host in view.machines if host.value("share", "size")), None)
     # The cloud's own CephFS is on the same disks as the pool.
     if share and not (pool and view.cloud.share == CEPHFS_SOURCE):

@@ -125,3 +125,13 @@ def test_room_of_three_hosts_ends_at_the_full_ratio_and_does_not_grow_without_on
 def test_room_is_what_the_other_hosts_hold_below_the_backfill_limit(hosts: int, fill: float, room: float) -> None:
     """That is (0.9 * (hosts - 1) - fill * hosts) / 3 disks."""
     assert predict_room(*[[(4, fill, "ssd")]] * hosts) == {room}
+
+
+def test_room_does_not_grow_while_the_manager_knows_nothing_of_a_host() -> None:
+    responses = build(*[[(4, 0.3, "ssd")]] * 4)
+    *maps, usage = responses.values()
+    maps[2]["pools"][0]["stats"]["bytes_used"] = 1024 * sum(disk.used for disk in capacity.parse_disks(usage))
+    before = capacity.predict_room(capacity.parse_disks(usage), *maps)
+    find_osd(responses, 0).update(kb=0, kb_used=0)
+    after = capacity.predict_room(capacity.parse_disks(capacity.estimate_unreported(usage)), *maps)
+    assert after == pytest.approx(before, rel=0.01)

@@ -105,9 +105,24 @@ def install_librados(monkeypatch: pytest.MonkeyPatch, responses: dict[tuple[str,
 
 def test_ceph_probes_use_librados_instead_of_the_slow_command(monkeypatch: pytest.MonkeyPatch) -> None:
     blocklist = "10.1.0.2:0/0 2036-12-28T10:00:00.000000+0000\n"
-    install_librados(monkeypatch, {("df", "json"): DF.split("'")[1], ("osd blocklist ls", "plain"): blocklist})
+    install_librados(
+        monkeypatch, {("df", "json", "detail"): DF.split("'")[1], ("osd blocklist ls", "plain"): blocklist}
+    )
     assert run_probe(ceph.probe_ceph, conf="/c", user="one", pool="one", timeout=5)["free"] == 7838315520
     assert run_probe(ceph.probe_blocklist, conf="/c", user="one", timeout=5)["networks"] == ["10.1.0.2"]
+
+
+@pytest.mark.parametrize(
+    ("values", "room"), [({}, 100), ({"max_avail": 150}, 100), ({"quota_bytes": 50}, 30), ({"quota_bytes": 10}, 0)]
+)
+def test_room_allows_for_missing_replicas_and_the_quota(
+    monkeypatch: pytest.MonkeyPatch, values: dict[str, int], room: int
+) -> None:
+    stats = {"stored": 20, "max_avail": 100, "avail_raw": 300, "quota_bytes": 0, **values}
+    usage = json.dumps({"pools": [{"name": "one", "stats": stats}]})
+    size = ("osd pool get", "json", "one", "size")
+    install_librados(monkeypatch, {("df", "json", "detail"): usage, size: '{"size": 3}'})
+    assert run_probe(ceph.probe_ceph, conf="/c", user="one", pool="one", timeout=5)["room"] == room
 
 
 @pytest.mark.parametrize(("user", "cause"), [("one", "access denied"), ("other", "error connecting to the cluster")])

@@ -74,6 +74,11 @@ def test_pool_keeps_the_room_for_a_hosts_replicas_and_includes_its_cephfs(limits
     assert found["storage"] == [{"name": "Ceph pool", "free": left * GIB, "full_in_days": None}]
 
 
+def test_existing_cluster_offers_the_probes_room_and_not_its_free_space():
+    found = report(all_of(POOL, probe_returns("fe1", "ceph", pool="one", used=40 * GIB, free=60 * GIB, room=40 * GIB)))
+    assert found["room"]["storage"][0]["free"] == 40 * GIB
+
+
 @pytest.mark.parametrize(("daily", "end"), [(0.02, "full in 30 days."), (0, "pool."), (-0.1, "pool."), (1e-6, "pool.")])
 def test_only_storage_that_grows_gets_a_date(daily, end):
     found = report(all_of(POOL, probe_returns("fe2", "growth", daily={"Ceph pool": daily})))
