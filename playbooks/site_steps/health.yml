@@ -9,6 +9,9 @@
       vars:
         absence_stage: finish
 
+    - name: Update the record of the hosts in maintenance
+      ansible.builtin.import_role: {name: nebula.ha.maintain, tasks_from: started.yml, rolespec_validate: false}
+
 - name: Report the cloud's health
   import_playbook: nebula.ha.health
   vars:

@@ -33,6 +33,7 @@ options:
     required: true
   wait:
     description: Seconds to wait for each condition. The time starts again if a recovery that it needs has advanced.
+      Check mode does not wait.
     type: float
     default: 300
 """
@@ -80,6 +81,14 @@ def read_helpful_backlog(name: str) -> int:
     return 0 if state.describe_quorum_without([name]) or state.describe_other_outages(name) else state.backlog
 
 
+def preview(module: AnsibleModule, name: str) -> None:
+    """Fail if Ceph needs a host, but only warn of a recovery that a real run would await."""
+    if need := describe_need(name):
+        if not read_helpful_backlog(name):
+            raise CephError(f"Ceph cannot do without {name} now: {need}")
+        module.warn(f"A real run would first wait for Ceph's recovery: {need}")
+
+
 def hold(module: AnsibleModule, name: str, wanted: bool) -> None:
     """Set or clear the flag noup, and exit."""
     state = read_state()
@@ -113,6 +122,8 @@ def main() -> None:
                 msg=f"The OSDs of {name} would not start again, because {reason}. First finish Ceph's upgrade: "
                 "nebula.ha.upgrade -e upgrade_ceph=true"
             )
+        elif wanted != "left" and module.check_mode:
+            preview(module, name)
         elif wanted != "left":
             wait_until(
                 f"Ceph can do without {name}", lambda: describe_need(name), timeout, lambda: read_helpful_backlog(name)

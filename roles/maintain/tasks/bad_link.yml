@@ -18,7 +18,7 @@
   nebula.ha.ceph_maintenance:
     name: "{{ inventory_hostname }}"
     state: entered
-    wait: "{{ __maintain_ceph_wait_s }}"
+    wait: "{{ maintain_wait_s }}"
   delegate_to: "{{ __maintain_ceph_peer }}"
   register: __maintain_noout
   until: __maintain_noout is not failed or __maintain_noout.msg is match('Timed out')

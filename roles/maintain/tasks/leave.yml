@@ -54,7 +54,7 @@
   nebula.ha.ceph_maintenance:
     name: "{{ inventory_hostname }}"
     state: entered
-    wait: "{{ __maintain_ceph_wait_s }}"
+    wait: "{{ maintain_wait_s }}"
   register: __maintain_noout
   when: __maintain_ceph
 

@@ -10,4 +10,5 @@
   register: __maintain_record
   failed_when: false
   ignore_unreachable: true
+  any_errors_fatal: false
   when: not ansible_check_mode

@@ -13,7 +13,7 @@
   nebula.ha.ceph_maintenance:
     name: "{{ inventory_hostname }}"
     state: expendable
-    wait: "{{ __maintain_ceph_wait_s }}"
+    wait: "{{ maintain_wait_s }}"
   when: __maintain_ceph
 
 - name: Check that the gateways can do without the host

@@ -76,8 +76,6 @@ __maintain_short_silence:
   host: "{{ inventory_hostname }}"
   duration: 900
 __maintain_report_s: 15
-# A preview says at once that Ceph needs the host, instead of awaiting its recovery.
-__maintain_ceph_wait_s: "{{ 0 if ansible_check_mode else maintain_wait_s }}"
 __maintain_finish: nebula.ha.maintain -e maintain_host={{ inventory_hostname }} -e maintain_done=true
 __maintain_cause: >-
   {{ ansible_failed_result.results | default([]) | select('failed') | map(attribute='msg', default='') | join(' ')

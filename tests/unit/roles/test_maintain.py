@@ -150,7 +150,7 @@ def fail_maintenance(tmp_path, **results):
     return [(module, given) for _host, module, given in calls if module != "ping"], (tmp_path / "output").read_text()
 
 
-def test_check_mode_awaits_nothing_and_checks_the_zone_once(tmp_path):
+def test_check_mode_checks_the_zone_once(tmp_path):
     inventory = tmp_path / "more.ini"
     inventory.write_text("[ceph_hosts]\nfe1\nfe2\n")
     results = {"all": {"evacuation": [PLAN], "stat": [{"stat": {"exists": False}}]}}
@@ -158,7 +158,15 @@ def test_check_mode_awaits_nothing_and_checks_the_zone_once(tmp_path):
     calls = run_play(tmp_path, NODE, {"fe1": {}, "fe2": {}}, results, *options, one_monitoring=True)
     modules = [module for _host, module, _given in calls]
     assert [modules.count(name) for name in ("zone_health", "alert_silence", "maintenance_record")] == [1, 0, 0]
-    assert {given["wait"] for _host, module, given in calls if module == "ceph_maintenance"} == {0}
+
+
+def test_site_ends_the_maintenance_of_its_hosts_in_one_call(tmp_path):
+    play = yaml.safe_load((ROOT / "playbooks/site_steps/health.yml").read_text())[0]
+    play = yaml.safe_dump([{**play, "hosts": "fe2,fe3", "become": False, "tasks": play["tasks"][1:]}])
+    calls = run_play(tmp_path, play, {"fe1": {}, "fe2": {}, "fe3": {}}, {"all": {"maintenance_record": [FAILURE]}})
+    assert [(host, given["name"], given["state"]) for host, _module, given in calls] == [
+        ("fe2", ["fe2", "fe3"], "started")
+    ]
 
 
 def test_vm_that_cannot_migrate_is_refused_before_any_change(tmp_path):

@@ -13,6 +13,7 @@ from xml.etree.ElementTree import Element, SubElement
 
 from ....module_utils._api.client import SERVER_USER, read_session
 from ....module_utils._opennebula.paths import ONE_AUTH
+from ....module_utils._opennebula.planned_work import MAINTENANCE_ATTRIBUTE
 from ....module_utils._raft.leadership import LEAP
 from ...lib.attributes import OPERATOR, PAUSE_ATTRIBUTE, ZONE
 from ...lib.cloud.model import number
@@ -48,6 +49,7 @@ def reset_zone(restored: Database, config: Config, backup: Snapshot) -> None:
     state = State.parse(template.findtext(STATE_ATTRIBUTE, ""))
     state = replace(state, since=now, saved=int(backup.time), vms_error="", control_error="")
     remove(template, REQUEST_ATTRIBUTE)
+    remove(template, MAINTENANCE_ATTRIBUTE)
     set_text(template, STATE_ATTRIBUTE, state.serialize())
     set_text(template, PAUSE_ATTRIBUTE, f"{OPERATOR} {now}")
     set_text(template, RESTORED_ATTRIBUTE, backup.id)

@@ -122,6 +122,16 @@ def test_maintenance_is_refused_while_ceph_needs_the_host(run: Run, ceph: FakeCe
     assert ceph.changes == []
 
 
+def test_preview_of_a_maintenance_fails_only_if_no_recovery_would_free_the_host(run: Run, ceph: FakeCeph) -> None:
+    ceph.responses["status"]["pgmap"].update(misplaced_objects=100, recovering_objects_per_sec=1)
+    ceph.save()
+    ceph.refuse("osd ok-to-stop 1", "Error EBUSY: unsafe to stop")
+    result = run("ceph_maintenance", check=True, name="one1", state="entered")
+    assert not result["failed"] and "would first wait" in result["warnings"][0]
+    ceph.set_osd(2, up=0)
+    assert "cannot do without one1" in run("ceph_maintenance", check=True, name="one1", state="entered")["msg"]
+
+
 def test_noout_stays_set_until_the_hosts_osds_are_up(run: Run, ceph: FakeCeph) -> None:
     ceph.responses["osd dump"]["crush_node_flags"] = {"one1": ["noout"]}
     ceph.set_osd(1, up=0)

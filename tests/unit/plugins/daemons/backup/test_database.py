@@ -325,12 +325,16 @@ def test_restored_zone_starts_with_ha_paused_and_a_higher_raft_term(saved, curre
     for index, applied in ((1, True), (2, False)):
         saved.write("logdb", {"log_index": index, "applied": applied})
     current.write("system_attributes", {"name": "RAFT_STATE", "body": "<TEMPLATE><TERM>50000</TERM></TEMPLATE>"})
+    zone = saved.documents("zone_pool")[0]
+    ET.SubElement(zone.find("TEMPLATE"), "NEBULA_HA_MAINTENANCE").text = "a=1"
+    saved.update("zone_pool", 0, zone)
     zone_reset.reset_zone(saved, Config("b", {"b": "http://b", "a": "http://a"}), Snapshot("abcd", 5))
     zone_reset.reset_raft(saved, current)
     zone = saved.documents("zone_pool")[0]
     assert [(one.findtext("ID"), one.findtext("NAME")) for one in zone.iter("SERVER")] == [("0", "b"), ("1", "a")]
     assert zone.findtext("TEMPLATE/NEBULA_HA_PAUSED").startswith("operator ")
     assert zone.findtext("TEMPLATE/NEBULA_HA_RESTORED") == "abcd"
+    assert zone.find("TEMPLATE/NEBULA_HA_MAINTENANCE") is None
     assert saved.query("SELECT log_index FROM {db}.logdb") == [{"log_index": 1}]
     assert (
         int(ET.fromstring(saved.query("SELECT body FROM {db}.system_attributes")[0]["body"]).findtext("TERM")) > 50000
