@@ -91,7 +91,6 @@
   tasks:
     - name: Configure HAProxy and keepalived
       ansible.builtin.import_role: {name: nebula.ha.balancer, rolespec_validate: false}
-      vars: {__balancer_replaces_key: true}
 
 - name: Give the health probes the new CA
   hosts: "{{ 'cloud' | nebula.ha.hosts }}"

@@ -74,7 +74,7 @@ current:
   returned: success
   type: bool
 key_usable:
-  description: Whether the key is a P-256 key that can be kept for a new certificate. False without O(ca).
+  description: Whether the key can be kept, because it is a P-256 key and O(ca) has issued the installed certificate.
   returned: success
   type: bool
 key_exposed:
@@ -168,6 +168,14 @@ def is_issued_by(certificate: x509.Certificate, ca: x509.Certificate) -> bool:
     return authority.key_identifier == identifier.digest
 
 
+def has_certificate_from(path: Path, ca: x509.Certificate) -> bool:
+    """Return whether a file holds a certificate from the CA."""
+    try:
+        return is_issued_by(x509.load_pem_x509_certificate(path.read_bytes()), ca)
+    except (FileNotFoundError, ValueError, x509.ExtensionNotFound):
+        return False
+
+
 def read_end(certificate: x509.Certificate) -> float:
     """Return when a certificate expires."""
     if hasattr(certificate, "not_valid_after_utc"):
@@ -226,7 +234,7 @@ def main() -> None:
     )
     params = module.params
     path, key_path = Path(params["certificate"]), Path(f"{params['certificate']}.key")
-    key, current = None, False
+    key, usable, current = None, False, False
     try:
         if params["ca"] and key_path.exists():
             if CRYPTOGRAPHY_ERROR:
@@ -234,6 +242,8 @@ def main() -> None:
             key = load_key(key_path)
         if key:
             ca = x509.load_pem_x509_certificate(params["ca"].encode())
+            # A CA is replaced when a key is stolen, so the new one must not certify that key.
+            usable = has_certificate_from(path, ca)
             days = params["days"], params["renew_days"]
             current = is_current(path, key, ca, normalize_names(params["names"]), days)
     except (OSError, ValueError) as error:
@@ -245,7 +255,7 @@ def main() -> None:
         changed=False,
         exists=path.exists(),
         current=current,
-        key_usable=key is not None,
+        key_usable=usable,
         key_exposed=is_exposed(key_path),
         interface=find_interface(module, params["address"]) if params["address"] else "",
     )

@@ -45,7 +45,7 @@ options:
   keep_as:
     description:
       - Where to save the replaced certificate and key in one file, for the ACME renewal to serve until it has its own.
-      - Nothing is saved if this is empty, if the file exists, or if HAProxy rejects the replaced pair.
+      - Nothing is saved if this is empty, if the file exists, or if the replaced pair has a series or is invalid.
     type: str
     default: ""
     version_added: 0.7.0
@@ -128,7 +128,8 @@ def extract_blocks(path: Path, kind: bytes) -> bytes:
 
 def keep_pair(module: AnsibleModule, path: Path, key_path: Path, target: Path) -> None:
     """Save the installed pair in the format of the service nebula-acme, whose first line names the order."""
-    if target.exists() or not (path.exists() and key_path.exists()):
+    # The copy of a series' certificate would hide its successors from clients that connect by name.
+    if target.exists() or get_series_path(path).exists() or not (path.exists() and key_path.exists()):
         return
     key = extract_blocks(key_path, b"PRIVATE KEY")
     content = b"# previous\n" + extract_blocks(path, b"CERTIFICATE") + key

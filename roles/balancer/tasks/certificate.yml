@@ -9,7 +9,7 @@
 - name: Renew the certificate with the cloud's CA
   ansible.builtin.include_tasks: sign.yml
   vars:
-    __balancer_signing_key: "{{ __balancer_key ~ ('' if __balancer_keeps_key else '.new') }}"
+    __balancer_signing_key: "{{ __balancer_key ~ ('' if __balancer_state.key_usable else '.new') }}"
   when:
     - balancer_certificate | length == 0
     - not __balancer_state.current

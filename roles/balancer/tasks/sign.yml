@@ -9,7 +9,7 @@
     owner: root
     group: root
     mode: "0600"
-  when: not __balancer_keeps_key
+  when: not __balancer_state.key_usable
 
 - name: Read the public key
   community.crypto.openssl_privatekey_info:

@@ -87,7 +87,3 @@ __balancer_acme_files: >-
   {{ lookup('nebula.ha.program', 'acme', directory=__balancer_acme_program, launchers={__balancer_acme_program ~ '/service': 'service'})
   | combine({'/etc/systemd/system/nebula-acme.service': lookup('nebula.ha.template', 'nebula-acme.service.j2')},
   {__balancer_acme_settings ~ '/ca.pem': lookup('nebula.ha.template', 'acme-ca.pem.j2')} if 'one_acme_ca' | nebula.ha.setting else {}) }}
-
-# The role passwords replaces the key together with the CA.
-__balancer_replaces_key: false
-__balancer_keeps_key: "{{ __balancer_state.key_usable and not __balancer_replaces_key }}"

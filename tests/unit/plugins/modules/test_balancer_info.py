@@ -10,6 +10,7 @@ from cryptography.hazmat.primitives import serialization
 from cryptography.hazmat.primitives.asymmetric import ec
 
 from tests.support.tls import create_ca, sign_series
+from tests.unit.plugins.plugin_utils._preflight.inventories import make_key_pair
 
 KEY, OTHER_KEY = (ec.generate_private_key(ec.SECP256R1()) for _ in range(2))
 P384_KEY = ec.generate_private_key(ec.SECP384R1())
@@ -56,8 +57,6 @@ def test_certificate_that_matches_its_key_ca_and_names_needs_no_renewal(inspect,
 
 
 CERTIFICATES = {
-    "missing": (None, sign()[1]),
-    "damaged": (sign()[0][:200], sign()[1]),
     "no series, as an earlier release left it": (sign()[0], None),
     "damaged series": (sign()[0], b"[]"),
     "of another series": (sign()[0], sign()[1]),
@@ -68,7 +67,6 @@ CERTIFICATES = {
     "other validity": sign(days=366),
     "other time of renewal": sign(renew_days=59),
     "other key": sign(key=OTHER_KEY),
-    "other CA": sign(ca=create_ca(3650)),
     "missing name": sign(names=NAMES[:1]),
     "extra name": sign(names=[*NAMES, "DNS:old.example.org"]),
 }
@@ -77,7 +75,21 @@ CERTIFICATES = {
 @pytest.mark.parametrize("files", CERTIFICATES.values(), ids=CERTIFICATES)
 def test_invalid_certificate_or_series_needs_renewal_but_its_key_stays_usable(inspect, files):
     result = inspect(files, encode(KEY))
-    assert (result["current"], result["key_usable"], result["exists"]) == (False, True, files[0] is not None)
+    assert (result["current"], result["key_usable"], result["exists"]) == (False, True, True)
+
+
+NOT_FROM_THE_CA = {
+    "missing": (None, sign()[1]),
+    "damaged": (sign()[0][:200], sign()[1]),
+    "other CA": sign(ca=create_ca(3650)),
+    "supplied": (make_key_pair()[0], None),
+}
+
+
+@pytest.mark.parametrize("files", NOT_FROM_THE_CA.values(), ids=NOT_FROM_THE_CA)
+def test_key_is_replaced_unless_the_ca_has_issued_the_certificate(inspect, files):
+    result = inspect(files, encode(KEY))
+    assert (result["current"], result["key_usable"], result["exists"]) == (False, False, files[0] is not None)
 
 
 def test_certificate_that_the_timer_has_installed_needs_no_renewal(inspect):

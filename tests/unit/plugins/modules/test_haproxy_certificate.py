@@ -102,6 +102,16 @@ def test_replaced_certificate_is_kept_once_for_the_acme_renewal(run, installed, 
     assert kept.stat().st_mode & 0o777 == 0o600
 
 
+def test_certificate_of_a_series_is_not_kept_where_it_would_expire(run, installed, tmp_path):
+    kept = tmp_path / "haproxy/acme.pem"
+    options = {"path": str(installed[0]), "key": b64encode(KEY).decode(), "keep_as": str(kept)}
+    for is_kept in (True, False):
+        series = sign_series(KEY, create_ca(), ["DNS:cloud.example.org"])
+        assert run("haproxy_certificate", series=series, **options)["changed"]
+        assert kept.exists() is is_kept
+        kept.unlink(missing_ok=True)
+
+
 def test_damaged_certificate_is_replaced_and_not_kept(run, installed, tmp_path):
     installed[1].write_bytes(KEY)
     assert install(run, installed, OWN, keep_as=str(tmp_path / "haproxy/acme.pem"))["changed"]
@@ -123,7 +133,6 @@ def test_the_role_switches_from_a_given_certificate_to_the_clouds_ca(run, instal
         "__balancer_key": str(installed[1]),
         "__balancer_san": ["DNS:cloud.example.org"],
         "__balancer_acme": "",
-        "__balancer_keeps_key": "{{ __balancer_state.key_usable }}",
         "balancer_name": "cloud.example.org",
         "balancer_certificate": "",
         "balancer_certificate_days": 365,
@@ -167,6 +176,10 @@ def test_the_role_switches_from_a_given_certificate_to_the_clouds_ca(run, instal
     assert play() == ""
     assert read_state()["current"]
     assert installed[0].read_bytes() != signed[0] and installed[1].read_bytes() == signed[1], "a renewal keeps the key"
+    variables |= create_ca()
+    assert play() == ""
+    assert read_state()["current"]
+    assert installed[1].read_bytes() != signed[1], "a new CA does not certify a key that may be stolen"
 
 
 def test_supplied_certificate_deletes_the_series(run, installed, tmp_path):
