@@ -27,7 +27,7 @@ from .protocol import CONFIG, Responses
 
 # The services that log decisions, not requests.
 SERVICES = (
-    *("acme", "backup", "fence", "gateway", "health-agent", "oned-start", "relief"),
+    *("acme", "backup", "certificate", "fence", "gateway", "health-agent", "oned-start", "relief"),
     *("vm-agent", "vm-failover", "vm-guard"),
 )
 # The syslog tag and the text with which playbooks and the Ruby patches log their kills of oned.

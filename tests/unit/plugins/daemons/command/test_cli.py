@@ -104,6 +104,7 @@ FAILURE = {"UNIT": "opennebula.service", "MESSAGE_ID": events.UNIT_FAILED}
         ({**FAILURE, "_PID": "1"}, ["opennebula"]),
         ({**MAINTAIN, "_UID": "0"}, ["maintain"]),
         ({**RESTORE, "_UID": "0"}, ["restore"]),
+        ({"_SYSTEMD_UNIT": "nebula-certificate.service", "MESSAGE": "Installed a certificate"}, ["certificate"]),
         *(({**claim, "_UID": "9869"}, []) for claim in (MAINTAIN, RESTORE)),
         *(({**claim, "_UID": "0", "MESSAGE": "FAILED SU"}, []) for claim in (MAINTAIN, RESTORE)),
         *((claim, []) for claim in (KILL, BOOT, FAILURE, {"UNIT": "nebula-fence.service"})),
