@@ -138,8 +138,8 @@ def test_token_works_until_its_expiry_and_cannot_outlast_it(site, stranger):
 
 
 def measure_iops(vm, requests):
-    """Time direct reads in the guest."""
-    read = f"dd if=/dev/vda of=/dev/null bs=512 count={requests} iflag=direct status=none"
+    """Time direct reads in the guest. With blocks smaller than a page, BusyBox's dd silently uses the cache."""
+    read = f"dd if=/dev/vda of=/dev/null bs=4k count={requests} iflag=direct status=none"
     start, end = (float(line.split()[0]) for line in vm.run(f"cat /proc/uptime; {read}; cat /proc/uptime").splitlines())
     return requests / (end - start)
 
