@@ -96,7 +96,7 @@ def _read_cluster(view: View, room: Mapping[str, Any], newcomers: Sequence[VmSta
 
 def _describe(cluster: Mapping[str, Any]) -> str:
     if cluster["obstacle"]:
-        return f"No new VM is sure to be protected: it {cluster['obstacle']}."
+        return f"No new VM is sure to be protected: it {cluster['obstacle'].replace('runs on', 'may run on')}."
     if not cluster["vms"]:
         return "No room is left for new VMs while any one node may fail."
     first = cluster["vms"][0]

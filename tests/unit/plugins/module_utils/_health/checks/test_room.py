@@ -43,7 +43,7 @@ def test_report_states_memory_cpu_and_storage():
         (offering({**ROOM, "vms": [], "largest": 0, "cpu": 0}), "No room is left"),
         (offering(), "No node takes new VMs"),
         (offering(ROOM, newcomers=[NEW[0], NEW[1].unprotected("paused", "waits, as HA is paused")]), "HA is paused"),
-        (all_of(offering(ROOM), BAD_BMC), "node1, whose BMC failed"),
+        (all_of(offering(ROOM), BAD_BMC), "it may run on node1, whose BMC failed"),
         (all_of(offering(ROOM), probe_returns("fe1", "ha_manager", state="hung")), "HA manager does not work"),
     ],
 )
