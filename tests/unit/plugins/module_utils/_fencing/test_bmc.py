@@ -12,7 +12,7 @@ from types import SimpleNamespace
 
 import pytest
 import yaml
-from ansible_collections.nebula.ha.plugins.daemons.vm_failover.act.power_fencing import power_off, power_on
+from ansible_collections.nebula.ha.plugins.daemons.vm_failover.act.power_fencing import power_off, switch
 from ansible_collections.nebula.ha.plugins.module_utils._fencing.bmc import Bmc, BmcError, explain
 
 from tests.support.guests import ipmi, redfish
@@ -51,7 +51,7 @@ def redfish_bmc(tmp_path, monkeypatch):
 def test_node_is_powered_off_and_on_through_its_bmc(request, kind):
     bmc = Bmc(request.getfixturevalue(kind))
     assert (power_off(bmc), bmc.is_on()) == ("", False)
-    assert (power_on(bmc), bmc.is_on()) == ("", True)
+    assert (switch(bmc, "on"), bmc.is_on()) == ("", True)
 
 
 @pytest.mark.parametrize(
