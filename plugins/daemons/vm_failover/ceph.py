@@ -80,7 +80,8 @@ class Ceph:
     def remove_from_blocklist(self, addresses: Iterable[str]) -> None:
         """Remove the addresses from the blocklist, if they are on it."""
         for address in addresses:
-            self._send_to_blocklist({"blocklistop": "rm", "addr": address})
+            # Earlier releases recorded IPv6 addresses in brackets, which the ceph command rejects.
+            self._send_to_blocklist({"blocklistop": "rm", "addr": address.strip("[]")})
 
     def blocklist(self, timeout: float = TIMEOUT_S) -> Blocklist:
         """Read the blocklist. Monitors serve it even to a blocklisted host, and no pool or OSD is involved."""

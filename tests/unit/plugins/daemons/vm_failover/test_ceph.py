@@ -277,3 +277,10 @@ def test_long_blocklist_is_read_whole_through_the_library(query):
 def test_failed_query_is_never_an_empty_blocklist(query, statement, timeout, message):
     with pytest.raises(CephError, match=message):
         query(statement, timeout)
+
+
+def test_ipv6_address_that_an_earlier_release_recorded_in_brackets_leaves_the_blocklist(monkeypatch):
+    sent = []
+    monkeypatch.setattr(Ceph, "_send_to_blocklist", lambda _ceph, command: sent.append(command["addr"]))
+    Ceph("ceph.conf", "one", "one").remove_from_blocklist(["[2001:db8::2]", "192.0.2.2"])
+    assert sent == ["2001:db8::2", "192.0.2.2"]
