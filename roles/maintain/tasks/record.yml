@@ -12,3 +12,8 @@
   ignore_unreachable: true
   any_errors_fatal: false
   when: not ansible_check_mode
+
+- name: Report that the record is not written
+  ansible.builtin.debug:
+    msg: "Status may misreport the maintenance of {{ inventory_hostname }}, which the zone has not recorded: {{ __maintain_record.msg }}"
+  when: __maintain_record.msg is defined

@@ -7,7 +7,13 @@
     name: "{{ ansible_play_hosts }}"
     state: started
     wait: 10
+  register: __maintain_started
   failed_when: false # the health report follows
   when:
     - not ansible_check_mode
     - inventory_hostname in (maintain_frontends | map(attribute='name') | select('in', ansible_play_hosts) | list)[:1]
+
+- name: Report that the record is not updated
+  ansible.builtin.debug:
+    msg: "Status may still list a host as in maintenance, because the zone's record is not updated: {{ __maintain_started.msg }}"
+  when: __maintain_started.msg is defined
